@@ -100,11 +100,16 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'a real Redis and a real etcd arrive equal (needs redis-server, etcd)'
   ),
   crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
+  memory: row('rest', 30, acceptance('memory/main'), 'nodes under load stay within their memory limits'),
+  overload: row('rest', 10, acceptance('overload/main'), 'ten times too much load, and the recovery from it'),
+  scale: row('rest', 45, acceptance('scale/main'), 'nodes and partitions double and halve under a steady load'),
+  moves: row('rest', 120, acceptance('scale/moves-main'), 'nodes come and go in a cluster with a gigabyte of data'),
+  endurance: row('rest', 70, acceptance('endurance/main'), 'an hour of full load without growth or stalls (needs wrk)'),
   damage: row(
     'rest',
     45,
     acceptance('damage/main'),
-    'damaged files on real nodes, and what repairs and scrubs cost (needs iproute2)'
+    'damaged files on real nodes, and what repairs and scrubs cost (needs iproute2, wrk)'
   ),
   store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),
   embedded: row(
@@ -142,6 +147,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('queues/failover'),
     "100,000 of BullMQ's jobs while masters are killed, here and in Redis (needs redis-server)"
   ),
+  'queue-backlog': row('rest', 60, acceptance('queues/backlog'), 'a million waiting jobs on nodes with 512 MiB'),
   'redis-types': row(
     'rest',
     40,

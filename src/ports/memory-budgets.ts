@@ -13,7 +13,7 @@ export const MEMORY_BYTES_AMPLE = 1536 * MIB
  * All budgets that follow from a node's memory limit. Each has its `least` value at `MEMORY_BYTES_MIN`, and grows
  * linearly to `most` at `MEMORY_BYTES_AMPLE`. A test checks that `most` equals the default of the corresponding option.
  * The `least` values add up to much less than the limit, because a client's data is copied several times on its way to
- * the disk, and the copies stay in memory until they are garbage-collected. `npm run bench -- memory` shows whether a
+ * the disk, and the copies stay in memory until they are garbage-collected. `npm run suite -- memory` shows whether a
  * node keeps to its limit.
  */
 export const MEMORY_BUDGETS = {

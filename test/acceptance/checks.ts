@@ -1,4 +1,4 @@
-import { UsageError } from '../support/options.js'
+import { Options, UsageError } from '../support/options.js'
 
 /** `run` returns the figures, or throws. */
 export type Check = readonly [claim: string, run: () => Promise<string>]
@@ -32,6 +32,25 @@ export async function runChecks(
     }
     console.log(`${chosen.length - failed} passed, ${failed} failed`)
     process.exit(failed === 0 ? 0 : 1)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    console.error(`${error.message}\n\n${usage}`)
+    process.exit(2)
+  }
+}
+
+/**
+ * Runs a suite that is one check and prints its own figures. Then prints `N passed, N failed`, and exits.
+ * @param check reads the command line, may throw a `UsageError`, and returns whether it has passed
+ */
+export async function runCheck(
+  usage: string,
+  check: (options: Options, say: (line: string) => void) => Promise<boolean>
+): Promise<never> {
+  try {
+    const hasPassed = await check(new Options(process.argv.slice(2)), console.log)
+    console.log(hasPassed ? '1 passed, 0 failed' : '0 passed, 1 failed')
+    process.exit(hasPassed ? 0 : 1)
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     console.error(`${error.message}\n\n${usage}`)

@@ -15,8 +15,7 @@ export const cacheOf = (suite: string): string => resolve(`node_modules/.cache/g
 
 const installed = new Map<string, Promise<string>>()
 
-async function install(suite: string): Promise<string> {
-  const source = resolve('test/acceptance', suite, 'packages')
+async function install(suite: string, source: string): Promise<string> {
   const copy = join(cacheOf(suite), 'packages')
   const mark = join(copy, 'node_modules/.installed-from')
   const lock = readFileSync(join(source, 'package-lock.json'), 'utf8')
@@ -28,8 +27,8 @@ async function install(suite: string): Promise<string> {
 }
 
 /** The folder in which a suite's packages can be imported. The first call installs them. */
-export function packagesOf(suite: string): Promise<string> {
-  const folder = installed.get(suite) ?? install(suite)
+export function packagesOf(suite: string, source = `test/acceptance/${suite}/packages`): Promise<string> {
+  const folder = installed.get(suite) ?? install(suite, source)
   installed.set(suite, folder)
   return folder
 }

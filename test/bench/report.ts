@@ -1,91 +1,85 @@
-import type { Measurement } from './compare.js'
-import { plot } from './plot.js'
+/** Markdown tables of medians. Every ratio is the first system's figure divided by that of another. */
+import { median } from '../support/statistics.js'
+import type { Row, Sample } from './runner.js'
 
-/** Columns of the table with their widths. The first ones contain text and are left-aligned. */
-const COLUMNS = [
-  ['work', 18],
-  ['conns', 6],
-  ['system', 9],
-  ['per s', 8],
-  ['±', 6],
-  ['p50 ms', 9],
-  ['p99 ms', 9],
-  ['failed', 8],
-  ['CPU s/M', 9],
-  ['written B', 11],
-  ['disk B', 9],
-  ['gokeydb', 9],
-  ['  RSS MiB', 0]
-] as const
-const TEXT_COLUMNS = 3
+type Metric = keyof Sample
 
-export const HEADER = row(COLUMNS.map(([title]) => title))
+const MISSING = '–'
 
-/** Explains the columns whose headings are not clear. */
-export const LEGEND = [
-  '± is the round farthest from the median; a request is timed by the client; CPU seconds are for a million requests, bytes for one,',
-  'of all server processes (written: to connections and files); "gokeydb" is its rate as a multiple of that system\'s'
-]
+const formatNumber = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
+const valuesOf = (samples: readonly Sample[], metric: Metric): number[] => samples.flatMap((each) => each[metric] ?? [])
 
-/**
- * Formats the measurements of one load as table rows, one per system. The first system (GoKeyDB) is compared with each
- * of the others.
- */
-export function rowsOf(measurements: readonly Measurement[]): string[] {
-  const [own] = measurements
-  return measurements.map((measurement) => {
-    const { workload, connections, perSecond, system, rate, p50Ms, p99Ms, failures, used, residentMib } = measurement
-    return row([
-      perSecond === undefined ? workload : `${workload} ${perSecond}/s`,
-      String(connections),
-      system,
-      rate.median.toFixed(0),
-      `${(rate.spread * 100).toFixed(0)} %`,
-      msText(p50Ms),
-      msText(p99Ms),
-      String(failures),
-      (used.cpuSeconds * 1e6).toFixed(0),
-      used.writtenBytes.toFixed(0),
-      used.diskBytes.toFixed(0),
-      own === undefined || own === measurement || perSecond !== undefined
-        ? ''
-        : `${(own.rate.median / rate.median).toFixed(2)} ×`,
-      `  ${residentMib.map((mib) => mib.toFixed(0)).join(' ')}`
+/** One ratio for each round. The machine's speed drifts, so only samples of the same round are comparable. */
+export const pairRatios = (first: readonly Sample[], other: readonly Sample[], metric: Metric): number[] =>
+  first.map((each, round) => (each[metric] ?? NaN) / (other[round]?.[metric] ?? NaN)).filter(Number.isFinite)
+
+function formatTable(headings: readonly string[], rows: readonly string[][], textColumnCount: number): string {
+  const alignments = headings.map((_, column) => (column < textColumnCount ? '---' : '---:'))
+  return [headings, alignments, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
+}
+
+function formatMedian(samples: readonly Sample[], metric: Metric, unit: string): string {
+  const values = valuesOf(samples, metric)
+  return values.length === 0 ? MISSING : formatNumber(median(values)) + unit
+}
+
+function formatRatio({ samples }: Row, system: number, metric: Metric): string {
+  const ratios = pairRatios(samples[0] ?? [], samples[system] ?? [], metric)
+  return ratios.length === 0 ? MISSING : `${median(ratios).toFixed(2)}×`
+}
+
+/** A fault is shown as a duration, beside which a ratio of rates would mislead. */
+const formatRateRatio = (row: Row, system: number): string =>
+  row.workload.isFault ? MISSING : formatRatio(row, system, 'perSecond')
+
+const formatRate = (row: Row, samples: readonly Sample[]): string =>
+  row.workload.isFault && samples.length > 0
+    ? `${formatNumber(median(samples.map(({ perSecond }) => 1000 / perSecond)))} ms`
+    : formatMedian(samples, 'perSecond', '/s')
+
+/** The distance of the farthest round from the median. */
+function formatSpread({ workload }: Row, samples: readonly Sample[]): string {
+  const values = samples.map(({ perSecond }) => (workload.isFault ? 1 / perSecond : perSecond))
+  return `± ${Math.round(100 * Math.max(...values.map((value) => Math.abs(value / median(values) - 1))))} %`
+}
+
+/** Rates only, with a column for each system. */
+export function formatSummary(titles: readonly string[], rows: readonly Row[]): string {
+  const [first, ...others] = titles
+  const lines = rows.map((row) => [
+    row.workload.title,
+    ...row.samples.map((samples) => formatRate(row, samples)),
+    ...others.map((_, other) => formatRateRatio(row, other + 1))
+  ])
+  return formatTable(['', ...titles, ...others.map((title) => `${first} ÷ ${title}`)], lines, 1)
+}
+
+/** All figures, with a line for each workload and system, and then the ratios. */
+export function formatDetails(titles: readonly string[], rows: readonly Row[]): string {
+  const lines = rows.flatMap((row) => {
+    const measured = [...row.samples.entries()].filter(([, samples]) => samples.length > 0)
+    const figures = measured.map(([system, samples], line) => [
+      line === 0 ? row.workload.title : '',
+      titles[system] ?? '',
+      formatRate(row, samples),
+      formatSpread(row, samples),
+      formatMedian(samples, 'p99Ms', ' ms'),
+      formatMedian(samples, 'serverCpuUs', ' µs'),
+      formatMedian(samples, 'clientCpuUs', ' µs'),
+      formatMedian(samples, 'residentMib', ' MiB')
     ])
+    const ratios = measured
+      .filter(([system]) => system > 0 && formatRateRatio(row, system) !== MISSING)
+      .map(([system]) => [
+        '',
+        `*${titles[0]} ÷ ${titles[system]}*`,
+        formatRateRatio(row, system),
+        '',
+        ...(['p99Ms', 'serverCpuUs', 'clientCpuUs', 'residentMib'] as const).map((metric) =>
+          formatRatio(row, system, metric)
+        )
+      ])
+    return [...figures, ...ratios]
   })
-}
-
-/** A dash stands for a time that the load generator does not report. */
-const msText = (ms: number): string => (Number.isNaN(ms) ? '–' : ms.toFixed(2))
-
-function row(cells: readonly string[]): string {
-  return cells
-    .map((cell, at) => (at < TEXT_COLUMNS ? cell.padEnd(COLUMNS[at]?.[1] ?? 0) : cell.padStart(COLUMNS[at]?.[1] ?? 0)))
-    .join('')
-    .trimEnd()
-}
-
-/**
- * Plots p99 latency against throughput for each workload. Each system is a line, with one point per connection count
- * (open loop: per rate).
- */
-export function plotsOf(measurements: readonly Measurement[]): Record<string, string> {
-  const plots: Record<string, string> = {}
-  for (const workload of new Set(measurements.map((measurement) => measurement.workload))) {
-    const lines = new Map<string, Array<{ x: number; y: number }>>()
-    const inOrder = measurements
-      .filter((measurement) => measurement.workload === workload)
-      .sort((a, b) => a.connections - b.connections || (a.perSecond ?? 0) - (b.perSecond ?? 0))
-    for (const { system, perSecond, rate, p99Ms } of inOrder) {
-      const name = perSecond === undefined ? system : `${system}, open loop`
-      lines.set(name, [...(lines.get(name) ?? []), { x: rate.median, y: p99Ms }])
-    }
-    plots[workload] = plot({
-      title: `${workload}: throughput against latency`,
-      x: { label: 'requests per second' },
-      y: { label: 'slowest hundredth, ms', log: true },
-      series: [...lines].map(([name, points]) => ({ name, points }))
-    })
-  }
-  return plots
+  return formatTable(['', 'system', 'rate', 'spread', 'p99', "servers' CPU", "client's CPU", 'memory'], lines, 2)
 }

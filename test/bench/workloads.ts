@@ -1,93 +1,77 @@
-import { shuffled, YCSB_THETA, zipfian } from './zipfian.js'
-import type { Random } from './zipfian.js'
+/** What can be measured. A new figure is a row of `WORKLOADS`. */
+import { VALUE_BYTES } from '../support/requests.js'
+import { importLoad, scanLoad } from './clients/command-line.js'
+import { failoverLoad, httpLoad } from './clients/http.js'
+import { jobsLoad, libraryLoad } from './clients/libraries.js'
+import { pubSubLoad } from './clients/pubsub.js'
+import { commandLoad, stringLoad } from './clients/redis-benchmark.js'
+import type { Workload } from './runner.js'
 
-/** The kind of a request; `getLocal` may return an older value. */
-export type Kind = 'set' | 'get' | 'getLocal'
+type Prepare = Workload['prepare']
 
-/** One request, independent of the system that is benchmarked. */
-export interface Step {
-  readonly kind: Kind
-  readonly key: number
-}
-
-/**
- * Creates a function that generates the next steps of a workload. All `keyCount` keys exist before the workload begins.
- */
-type Draw = (keyCount: number, random: Random) => () => readonly Step[]
-
-/**
- * How many steps are generated in advance. The load generator cycles through them, and starts at a different offset in
- * each run.
- */
-const STEP_COUNT = 65_536
-
-/**
- * All workloads, by their names for `npm run bench`. `mixed-…` are YCSB's core workloads (Cooper et al.,
- * "Benchmarking cloud serving systems with YCSB", 2010), with linearizable reads. YCSB's workload E needs scans, which
- * do not exist yet.
- */
-export const workloads: Readonly<Record<string, Draw>> = {
-  set: uniform('set'),
-  get: uniform('get'),
-  'get-local': uniform('getLocal'),
-  'mixed-a': updating(0.5),
-  'mixed-b': updating(0.05),
-  'mixed-c': updating(0),
-  'mixed-d': readingLatest,
-  'mixed-f': readingThenWriting
-}
-
-/** The steps of a workload. */
-export function stepsOf(workload: string, keyCount: number, random: Random = Math.random): readonly Step[] {
-  const draw = workloads[workload]?.(keyCount, random)
-  if (draw === undefined) throw new Error(`there is no workload ${workload}`)
-  const steps: Step[] = []
-  while (steps.length < STEP_COUNT) steps.push(...draw())
-  return steps
-}
-
-function uniform(kind: Kind): Draw {
-  return (keyCount, random) => () => [{ kind, key: Math.floor(random() * keyCount) }]
-}
-
-/** Workloads A, B and C: reads and updates of the same hot keys. */
-function updating(share: number): Draw {
-  return (keyCount, random) => {
-    const key = hotKeys(keyCount, random)
-    return () => [{ kind: random() < share ? 'set' : 'get', key: key() }]
+/** Over HTTP, or else through the Redis protocol. */
+const plain =
+  (operation: 'set' | 'get', connections: number, valueBytes = VALUE_BYTES): Prepare =>
+  ({ http, redisPorts }) => {
+    const shape = { operation, connections, valueBytes }
+    return http ? httpLoad(http, shape) : redisPorts && stringLoad(redisPorts[0], shape, 1)
   }
+
+const pipelined =
+  (operation: 'set' | 'get'): Prepare =>
+  ({ redisPorts }) =>
+    redisPorts && stringLoad(redisPorts[0], { operation, connections: 64, valueBytes: VALUE_BYTES }, 16)
+
+const command =
+  (words: string): Prepare =>
+  ({ redisPorts }) =>
+    redisPorts && commandLoad(redisPorts[0], `--dbnum 1 -c 50 -r 100000 ${words}`)
+
+const library =
+  (operation: 'set' | 'get'): Prepare =>
+  (system) =>
+    system.http && libraryLoad(system, operation, 64)
+
+const failover =
+  (signal: NodeJS.Signals): Prepare =>
+  ({ http, masterPid }) =>
+    http && masterPid !== undefined ? failoverLoad(http.set, masterPid, signal) : undefined
+
+export const WORKLOADS: Readonly<Record<string, Workload>> = {
+  set: { title: 'Sets, 64 connections', prepare: plain('set', 64) },
+  'set-1': { title: 'Sets, 1 connection', prepare: plain('set', 1) },
+  'set-512': { title: 'Sets, 512 connections', prepare: plain('set', 512) },
+  'set-large': { title: 'Sets of 64 KiB, 16 connections', prepare: plain('set', 16, 65_536) },
+  get: { title: 'Gets, 64 connections', prepare: plain('get', 64) },
+  'get-1': { title: 'Gets, 1 connection', prepare: plain('get', 1) },
+  'set-pipelined': { title: 'Redis SET, pipelines of 16', prepare: pipelined('set') },
+  'get-pipelined': { title: 'Redis GET, pipelines of 16', prepare: pipelined('get') },
+  'set-library': { title: 'Sets by connect() or etcd3 (gRPC), 64 at a time', prepare: library('set') },
+  'get-library': { title: 'Gets by connect() or etcd3 (gRPC), 64 at a time', prepare: library('get') },
+  hset: { title: 'HSET, 50 connections', prepare: command('hset h __rand_int__ value') },
+  zadd: { title: 'ZADD, 50 connections', prepare: command('zadd z __rand_int__ __rand_int__') },
+  lpush: { title: 'LPUSH, 50 connections', prepare: command('lpush l value') },
+  jobs: {
+    title: 'BullMQ jobs, added and completed',
+    prepare: ({ redisPorts }) => redisPorts && jobsLoad(redisPorts[0])
+  },
+  pubsub: {
+    title: 'Messages received by 100 subscribers',
+    prepare: ({ redisPorts }) => redisPorts && pubSubLoad(redisPorts, { subscriberCount: 100, pipeline: 16 })
+  },
+  import: {
+    title: 'Keys imported',
+    prepare: ({ main, url }) => (main === undefined ? undefined : importLoad({ main, url }))
+  },
+  scan: {
+    title: 'Keys scanned in order',
+    prepare: ({ main, url }) => (main === undefined ? undefined : scanLoad({ main, url }))
+  },
+  failover: { title: 'Failover after kill -9', isFault: true, prepare: failover('SIGKILL') },
+  'failover-frozen': { title: 'Failover after SIGSTOP', isFault: true, prepare: failover('SIGSTOP') }
 }
 
-/**
- * Workload D: the newest keys are read most. Here each new value replaces the oldest key, so that the amount of data
- * stays the same.
- */
-function readingLatest(keyCount: number, random: Random): () => readonly Step[] {
-  const age = zipfian(keyCount, YCSB_THETA, random)
-  let newest = 0
-  return () => {
-    if (random() >= 0.05) return [{ kind: 'get', key: (newest - age() + keyCount) % keyCount }]
-    newest = (newest + 1) % keyCount
-    return [{ kind: 'set', key: newest }]
-  }
-}
-
-/** Workload F: half of the reads are followed by a write of the same key, on the next free connection. */
-function readingThenWriting(keyCount: number, random: Random): () => readonly Step[] {
-  const hot = hotKeys(keyCount, random)
-  return () => {
-    const key = hot()
-    return random() < 0.5
-      ? [{ kind: 'get', key }]
-      : [
-          { kind: 'get', key },
-          { kind: 'set', key }
-        ]
-  }
-}
-
-function hotKeys(keyCount: number, random: Random): () => number {
-  const rank = zipfian(keyCount, YCSB_THETA, random)
-  const keys = shuffled(keyCount, random)
-  return () => keys[rank()] as number
-}
+/** The README's rows. */
+export const DEFAULT_WORKLOADS = ['set', 'set-1', 'get', 'get-1', 'hset', 'zadd', 'lpush', 'jobs']
+/** Large values come last, because the cleanup of their segments would slow down the next workload. */
+export const RATCHET_WORKLOADS = [...DEFAULT_WORKLOADS, 'set-large']

@@ -1,10 +1,13 @@
+import { join } from 'node:path'
 import { Program } from '../acceptance/redis/programs.js'
-import { eventually, Stop } from '../process/processes.js'
+import { ask, eventually, freePorts, json, Stop } from '../process/processes.js'
+import { redisCli } from './redis-cli.js'
+import type { System } from './system.js'
 
 const SHOWN_CHARACTERS_MAX = 2000
 
 /** The processes of a system that GoKeyDB is compared with. They end with this process at the latest. */
-export class Servers {
+class Servers {
   readonly pids: readonly number[]
   readonly #programs: readonly Program[]
   #lastWords: string | undefined
@@ -38,12 +41,57 @@ export class Servers {
     }
   }
 
-  /** `kill -9` for one process. */
-  async kill(index: number): Promise<void> {
-    await this.#programs[index]?.stop()
-  }
-
   async stop(): Promise<void> {
     await Promise.all(this.#programs.map((program) => program.stop()))
   }
+}
+
+/** Three etcd members with fsync. Clients connect to a follower. `http` is the v2 API, which etcd 3.6 no longer has. */
+export async function startEtcd(directory: string): Promise<System> {
+  const members = [0, 1, 2]
+  const port = await freePorts(2 * members.length)
+  const clientUrl = (member: number): string => `http://127.0.0.1:${port + member}`
+  const peerUrl = (member: number): string => clientUrl(members.length + member)
+  const servers = new Servers(
+    'etcd',
+    members.map((member) => [
+      `--name=e${member}`,
+      `--data-dir=${join(directory, `e${member}`)}`,
+      `--listen-client-urls=${clientUrl(member)}`,
+      `--advertise-client-urls=${clientUrl(member)}`,
+      `--listen-peer-urls=${peerUrl(member)}`,
+      `--initial-advertise-peer-urls=${peerUrl(member)}`,
+      `--initial-cluster=${members.map((each) => `e${each}=${peerUrl(each)}`).join(',')}`,
+      '--enable-v2',
+      '--logger=zap'
+    ])
+  )
+  let leader = -1
+  await servers.until('etcd (3.4 or 3.5, for the v2 API) accepts writes', async () => {
+    const stats = await Promise.all(members.map((member) => json(clientUrl(member), '/v2/stats/self')))
+    leader = stats.findIndex((each) => (each as { state: string }).state === 'StateLeader')
+    return leader !== -1 && (await ask(clientUrl(leader), 'PUT', '/v2/keys/ready', 'value=1')).status < 300
+  })
+  const base = clientUrl((leader + 1) % members.length)
+  return {
+    pids: servers.pids,
+    masterPid: servers.pids[leader],
+    http: {
+      set: { base, method: 'PUT', path: '/v2/keys/{key}', body: 'value={value}' },
+      get: { base, method: 'GET', path: '/v2/keys/{key}?quorum=true', body: undefined }
+    },
+    url: base,
+    stop: () => servers.stop()
+  }
+}
+
+/** One Redis without replicas, which syncs every write. */
+export async function startRedis(directory: string): Promise<System> {
+  const port = await freePorts(1)
+  const settings = { bind: '127.0.0.1', port, dir: directory, appendonly: 'yes', appendfsync: 'always', save: '' }
+  const servers = new Servers('redis-server', [
+    Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)])
+  ])
+  await servers.until('Redis listens', async () => (await redisCli(port, ['ping'])) === 'PONG')
+  return { pids: servers.pids, url: `redis://127.0.0.1:${port}`, redisPorts: [port], stop: () => servers.stop() }
 }

@@ -1,18 +1,3 @@
-/** The median of several measurements, and their distance from it. */
-export interface Summary {
-  readonly median: number
-  /**
-   * The largest distance of a measurement from the median, as a share of the median: all are within
-   * `median * (1 ± spread)`.
-   */
-  readonly spread: number
-}
-
-export function summarise(numbers: readonly number[]): Summary {
-  const middle = median(numbers)
-  return { median: middle, spread: Math.max(0, ...numbers.map((number) => Math.abs(number - middle))) / middle }
-}
-
 /** NaN if there are no numbers. */
 export function median(numbers: readonly number[]): number {
   const sorted = [...numbers].sort((a, b) => a - b)
@@ -30,6 +15,9 @@ export interface Estimate {
   readonly value: number
   readonly error: number
 }
+
+export const formatPercent = ({ value, error }: Estimate): string =>
+  `${(100 * value).toFixed(1)} ± ${(100 * error).toFixed(1)} %`
 
 type Sample = readonly [amount: number, per: number]
 

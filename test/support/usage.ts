@@ -1,58 +1,29 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** `/proc/PID/stat` counts CPU time in clock ticks. Their rate is the same on every current Linux. */
 const TICKS_PER_SECOND = 100
 
-/** The total resources that several processes have used since they started. See proc(5). */
-export interface Usage {
-  /** On any core, in user and system mode. */
-  readonly cpuSeconds: number
-  /** Bytes that the processes wrote to files and connections. */
-  readonly writtenBytes: number
-  /**
-   * Bytes of disk writes that the processes caused. A cached page counts once, however often it changes before it is
-   * written back.
-   */
-  readonly diskBytes: number
-}
+const IDLE = { sampleMs: 100, limitMs: 1000, coreShareMax: 0.1 }
 
-export function usageOf(pids: readonly number[]): Usage {
-  const all = pids.map((pid) => {
-    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
+/** The total user and system time of these processes, and of their children that have exited. See proc(5). */
+export function cpuSeconds(pids: readonly number[]): number {
+  const ticks = pids.flatMap((pid) =>
+    readFileSync(`/proc/${pid}/stat`, 'utf8')
       .replace(/^.*\) /s, '')
       .split(' ')
-    const io = readFileSync(`/proc/${pid}/io`, 'utf8')
-    const bytes = (name: string): number => Number(new RegExp(`^${name}: (\\d+)`, 'm').exec(io)?.[1])
-    return {
-      cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND,
-      writtenBytes: bytes('wchar'),
-      diskBytes: bytes('write_bytes')
-    }
-  })
-  return sum(all)
+      .slice(11, 15)
+  )
+  return ticks.reduce((sum, count) => sum + Number(count), 0) / TICKS_PER_SECOND
 }
 
-/** Bytes that anyone has written to the block device of a path. NaN if its file system has no device of its own. */
-export function deviceBytesOf(path: string): number {
-  const { dev } = statSync(path)
-  const counters = `/sys/dev/block/${(dev >>> 8) & 0xfff}:${(dev & 0xff) | ((dev >>> 12) & 0xfff00)}/stat`
-  return existsSync(counters) ? 512 * Number(readFileSync(counters, 'utf8').trim().split(/\s+/)[6]) : NaN
-}
-
-/** The usage between two measurements. */
-export const usedSince = (before: Usage, after: Usage): Usage => ({
-  cpuSeconds: after.cpuSeconds - before.cpuSeconds,
-  writtenBytes: after.writtenBytes - before.writtenBytes,
-  diskBytes: after.diskBytes - before.diskBytes
-})
-
-export function sum(all: readonly Usage[]): Usage {
-  const total = (amount: (usage: Usage) => number): number => all.reduce((so, usage) => so + amount(usage), 0)
-  return {
-    cpuSeconds: total((usage) => usage.cpuSeconds),
-    writtenBytes: total((usage) => usage.writtenBytes),
-    diskBytes: total((usage) => usage.diskBytes)
+/** Waits up to a second for deferred work, such as compactions, which would slow down the next measurement. */
+export async function waitUntilIdle(pids: readonly number[]): Promise<void> {
+  for (let waitedMs = 0; waitedMs < IDLE.limitMs; waitedMs += IDLE.sampleMs) {
+    const before = cpuSeconds(pids)
+    await sleep(IDLE.sampleMs)
+    if (Math.round((cpuSeconds(pids) - before) * 1000) <= IDLE.coreShareMax * IDLE.sampleMs * pids.length) return
   }
 }
 

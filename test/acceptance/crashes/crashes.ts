@@ -8,8 +8,7 @@ import { findLost, writeKeys } from '../../support/all-keys.js'
 import { valueOf } from './data.js'
 import { ThreeNodes } from './three-nodes.js'
 import { Ledger } from '../../support/ledger.js'
-import { VALUE_BYTES } from '../../support/wrk.js'
-import type { Say } from '../../bench/session.js'
+import { VALUE_BYTES } from '../../support/requests.js'
 import { median } from '../../support/statistics.js'
 import { nameOf } from '../../support/steady-load.js'
 import { getKey, setKey } from '../../process/processes.js'
@@ -45,7 +44,10 @@ class MixedLedger extends Ledger {
  * After each crash, reads the hot keys and all that were written since the crash before; after the last one, all keys.
  * @returns the problems
  */
-export async function crash({ times, keyCount, readyMsMax }: CrashPlan, say: Say): Promise<string[]> {
+export async function crash(
+  { times, keyCount, readyMsMax }: CrashPlan,
+  say: (line: string) => void
+): Promise<string[]> {
   const nodes = await ThreeNodes.start(4)
   const ledger = new MixedLedger(keyCount)
   const problems: string[] = []

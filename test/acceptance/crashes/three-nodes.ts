@@ -1,7 +1,7 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { directoryMib, residentMib, usageOf, usedSince } from '../../support/usage.js'
+import { directoryMib } from '../../support/usage.js'
 
 const NAMES = ['node1', 'node2', 'node3']
 /**
@@ -99,25 +99,6 @@ export class ThreeNodes {
     await Promise.all(this.#nodes.map((node) => node.kill()))
   }
 
-  /** The total CPU usage of all nodes during the next `seconds`, in percent of one core. */
-  cpuPercent(seconds: number): Promise<number> {
-    return cpuPercent(this.#nodes, seconds)
-  }
-
-  /** The largest resident memory of a node. */
-  get residentMib(): number {
-    return Math.max(...this.#nodes.map(({ child }) => residentMib(child.pid)))
-  }
-
-  /** Like `residentMib`, but without mapped files, which the system can free when it needs the memory. */
-  get ownMib(): number {
-    return Math.max(
-      ...this.#nodes.map(
-        ({ child }) => Number(/RssAnon:\s+(\d+) kB/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1]) / 1024
-      )
-    )
-  }
-
   /** Disk space of the data of one node. */
   get diskMib(): number {
     return directoryMib(join(this.#data, 'node1'))
@@ -139,17 +120,3 @@ async function masterCount(base: string): Promise<number> {
     return 0
   }
 }
-
-/** The total CPU usage of several processes during the next `seconds`, in percent of one core. */
-export async function cpuPercent(nodes: readonly NodeProcess[], seconds: number): Promise<number> {
-  const pids = nodes.map(({ child }) => child.pid as number)
-  const before = usageOf(pids)
-  const begunMs = performance.now()
-  await pause(seconds)
-  return (usedSince(before, usageOf(pids)).cpuSeconds / (performance.now() - begunMs)) * 100_000
-}
-
-export const pause = (seconds: number): Promise<void> =>
-  new Promise((resolve) => {
-    setTimeout(resolve, seconds * 1000)
-  })

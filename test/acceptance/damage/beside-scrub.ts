@@ -5,12 +5,9 @@
  */
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { answeredAt, percent } from '../../bench/alternate.js'
-import { closedLoop, VALUE_BYTES } from '../../support/wrk.js'
-import { keyCountOf, requestsOf } from '../../support/requests.js'
-import { ratioOfSums } from '../../support/statistics.js'
-import { stepsOf } from '../../bench/workloads.js'
-import { temporaryDirectory } from '../../process/processes.js'
+import { prepareWrk } from '../../support/wrk.js'
+import { formatPercent, ratioOfSums } from '../../support/statistics.js'
+import { json } from '../../process/processes.js'
 import { showProgress } from './rounds.js'
 import { Trio } from './trio.js'
 
@@ -33,17 +30,15 @@ class Loaded {
     this.#trio = trio
     const base = trio.members[0].url
     const set = { base, method: 'POST', path: '/set', body: 'key={key}&value={value}' } as const
-    const requests = requestsOf(stepsOf('set', keyCountOf(VALUE_BYTES)), { set, get: set, getLocal: set }, VALUE_BYTES)
     const onStart = (generator: ChildProcess): void => void (this.#generator = generator)
-    this.ended = closedLoop(requests, base, temporaryDirectory(), 'set')
-      .run({ base, connections: 64, seconds, onStart })
-      .then(({ failures }) => {
-        if (failures > 0) throw new Error(`${failures} sets have failed`)
-      })
+    this.ended = prepareWrk(set)({ connections: 64, seconds, onStart }).then(({ failures }) => {
+      if (failures > 0) throw new Error(`${failures} sets have failed`)
+    })
   }
 
-  setCount(): Promise<number> {
-    return answeredAt(this.#trio.members[0].url, '/set')
+  async setCount(): Promise<number> {
+    const status = (await json(this.#trio.members[0].url, '/status')) as { routes: Record<string, { '2xx': number }> }
+    return status.routes['/set']?.['2xx'] ?? 0
   }
 
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
@@ -93,7 +88,7 @@ export async function setsBesideScrub(pairCount: number): Promise<string> {
   const rates = (samples: readonly Sample[]): string =>
     samples.map(([sets, ms]) => Math.round((1000 * sets) / ms)).join(', ')
   const share = ratioOfSums(busy, idle)
-  const figure = `${percent(share)} in ${pairCount} pairs of clusters (${rates(busy)} sets a second, against ${rates(idle)})`
+  const figure = `${formatPercent(share)} in ${pairCount} pairs of clusters (${rates(busy)} sets a second, against ${rates(idle)})`
   if (share.value + share.error < SHARE_MIN) throw new Error(figure)
   return figure
 }

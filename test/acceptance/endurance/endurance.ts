@@ -2,10 +2,9 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { temporaryDirectory } from '../../process/processes.js'
-import { httpContender } from '../../bench/contender.js'
-import { VALUE_BYTES } from '../../support/wrk.js'
+import { VALUE_BYTES } from '../../support/requests.js'
+import { prepareWrk } from '../../support/wrk.js'
 import type { Options } from '../../support/options.js'
-import type { Say } from '../../bench/session.js'
 import { median } from '../../support/statistics.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
 import { directoryMib, proportionalMib, stolenSeconds } from '../../support/usage.js'
@@ -44,38 +43,38 @@ const FLUSH_EVERY_MS = 20
 /** On two cores, V8 is busy optimizing three nodes for some 20 s. */
 const WARM_UP_SECONDS = 25
 
-/** `npm run bench -- endurance`: sets at full load. Returns whether nothing grew, stalled or failed. */
-export async function measureEndurance(options: Options, say: Say): Promise<boolean> {
+/** `npm run suite -- endurance`: sets at full load. Returns whether nothing grew, stalled or failed. */
+export async function measureEndurance(options: Options, say: (line: string) => void): Promise<boolean> {
   const minutes = options.number('--minutes', 60, { min: 0.1, fractions: true })
   const seconds = options.number('--interval', 30)
   const valueBytes = options.number('--value-bytes', VALUE_BYTES)
-  const load = { workload: 'set', connections: options.number('--connections', 64) }
+  const connections = options.number('--connections', 64)
   const via = options.choice('--via', ['master', 'other'])
   options.end()
   const directory = temporaryDirectory()
-  const nodes = httpContender(await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, via }), valueBytes, directory)
+  const nodes = await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, via })
+  const runSets = prepareWrk(nodes.http.set, valueBytes)
   const sayRow = (cells: readonly string[]): void => {
     say(cells.map((cell) => cell.padStart(11)).join(''))
   }
   say(
-    `sets of ${valueBytes} B over ${load.connections} connections; "flush" is the slowest fdatasync of another process on the same disk`
+    `sets of ${valueBytes} B over ${connections} connections; "flush" is the slowest fdatasync of another process on the same disk`
   )
   say(
     '"two" is its slowest two in a row, with the time by which they began late: a virtual machine also stands still as a whole'
   )
   say('"stolen" is the processor time that the hypervisor withheld; it excuses no stall')
   sayRow(['interval', ...Object.values(HEADINGS)])
-  await nodes.run(load, WARM_UP_SECONDS)
+  await runSets({ connections, seconds: WARM_UP_SECONDS })
   const intervals: Interval[] = []
   while (intervals.length * seconds < minutes * 60) {
     const stolenBefore = stolenSeconds()
     const [result, flushes] = await Promise.all([
-      nodes.run(load, seconds),
+      runSets({ connections, seconds }),
       slowestFlushes(join(directory, 'flushed'), seconds)
     ])
     const diskMib = Math.max(...nodes.pids.map((_, at) => directoryMib(join(directory, 'data', `node${at + 1}`))))
     const interval = {
-      slowestMs: Infinity,
       ...result,
       ...flushes,
       diskMib,

@@ -1,17 +1,18 @@
-import { each, setKey, temporaryDirectory } from '../../process/processes.js'
 import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
 import { canLimitMemory } from '../../process/memory-groups.js'
-import { VALUE_BYTES } from '../../support/wrk.js'
+import { runCheck } from '../checks.js'
 import { measureLimited } from './memory-load.js'
 import type { Options } from '../../support/options.js'
-import { startGoKeyDb } from '../../support/cluster.js'
+
+const USAGE = `npm run suite -- memory    nodes under load stay within their memory limits
+  --limits 256,512,0 (MiB; 0: none)  --nodes 1,3  --value-bytes 1000,100000,1048576  --connections 64  --partitions 16
+  --seconds 5  --flag (sets the limits by --memory, even where cgroups are available)`
 
 /**
- * `npm run bench -- memory`: prints a table of memory and rates under limits.
+ * `npm run suite -- memory`: prints a table of memory and rates under limits.
  * @returns whether every node kept to its limit
  */
-export async function measureMemory(options: Options, say: (line: string) => void): Promise<boolean> {
-  const keyCount = options.number('--keys', 0)
+async function measureMemory(options: Options, say: (line: string) => void): Promise<boolean> {
   const limits = options.numbers('--limits', [256, 512, 0], { min: 0 })
   const nodeCounts = options.numbers('--nodes', [1, 3], { max: 5 })
   const sizes = options.numbers('--value-bytes', [1000, 100_000, VALUE_BYTES_MAX], { max: VALUE_BYTES_MAX })
@@ -23,10 +24,6 @@ export async function measureMemory(options: Options, say: (line: string) => voi
     inGroups
   }
   options.end()
-  if (keyCount > 0) {
-    await measureKeys(keyCount, say)
-    return true
-  }
   say(
     `${load.connections} connections, ${load.partitions} partitions; limits are set by ${load.inGroups ? 'a cgroup for each node' : '--memory, and nothing enforces them'}\n`
   )
@@ -57,22 +54,4 @@ export async function measureMemory(options: Options, say: (line: string) => voi
 
 const valueText = (bytes: number): string => (bytes === VALUE_BYTES_MAX ? '1 MiB' : `${bytes / 1000} kB`)
 
-/** Writes keys with values of 100 bytes, and measures the memory of the nodes afterwards. */
-async function measureKeys(count: number, say: (line: string) => void): Promise<void> {
-  const system = await startGoKeyDb(temporaryDirectory())
-  try {
-    const value = 'v'.repeat(VALUE_BYTES)
-    const keys = Array.from({ length: count }, (_, i) => `memory-${i}`)
-    const begunMs = performance.now()
-    await each(keys, 64, async (key) => {
-      const answer = await setKey(system.set.base, key, value)
-      if (answer.status !== 200) throw new Error(answer.body)
-    })
-    const seconds = (performance.now() - begunMs) / 1000
-    say(
-      `${count} keys of ${VALUE_BYTES} bytes in ${seconds.toFixed(1)} s; largest node: ${system.memoryMib().toFixed(0)} MiB resident`
-    )
-  } finally {
-    await system.stop()
-  }
-}
+await runCheck(USAGE, measureMemory)

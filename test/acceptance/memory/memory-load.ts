@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { anonymousMib, MemoryGroup } from '../../process/memory-groups.js'
 import { eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../../process/processes.js'
 
-/** The parameters of one row in the table that `npm run bench -- memory` prints. */
+/** The parameters of one row in the table that `npm run suite -- memory` prints. */
 export interface MemoryCase {
   /** Undefined for no limit. */
   readonly limitMib: number | undefined

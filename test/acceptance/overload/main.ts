@@ -4,12 +4,15 @@ import { json, temporaryDirectory } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
 import { UsageError } from '../../support/options.js'
 import type { Options } from '../../support/options.js'
-import { writeResults } from '../../bench/results-file.js'
-import type { Say } from '../../bench/session.js'
-import { startGoKeyDb } from '../../support/cluster.js'
+import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
 import type { GoKeyDb, Layout } from '../../support/cluster.js'
+import { runCheck } from '../checks.js'
 import { httpProtocol, Pipelines, redisProtocol } from './pipelines.js'
 import type { Counts } from './pipelines.js'
+
+const USAGE = `npm run suite -- overload [http] [redis]    ten times the load that three nodes can carry, and the time after
+  --times 10  --seconds 10  --cpu-percent 0 (of a core for each node; 0: all)  --connections 512
+  --workload set|get  --via master|other  --main FILE (of another build)`
 
 const OWED = { succeededShare: 0.99, recoverySeconds: 5 }
 /** What the nodes can carry is their throughput with this many requests in flight. */
@@ -51,8 +54,8 @@ const total = (seconds: readonly Second[], name: keyof Counts): number =>
 const isFull = (second: Second | undefined, carried: number): boolean =>
   second !== undefined && second.succeeded >= FULL_SHARE * carried && second.refused + second.failed === 0
 
-/** `npm run bench -- overload`. @returns whether the targets are reached */
-export async function measureOverload(options: Options, say: Say): Promise<boolean> {
+/** `npm run suite -- overload`. @returns whether the targets are reached */
+async function measureOverload(options: Options, say: (line: string) => void): Promise<boolean> {
   const main = options.text('--main')
   const plan: Plan = {
     times: options.number('--times', 10),
@@ -61,8 +64,7 @@ export async function measureOverload(options: Options, say: Say): Promise<boole
     connections: options.number('--connections', 512, { max: 3500 }),
     workload: options.choice('--workload', ['set', 'get']),
     layout: {
-      nodes: 3,
-      partitions: 4,
+      ...LAYOUT_DEFAULT,
       via: options.choice('--via', ['master', 'other']),
       ...(main === undefined ? {} : { main })
     }
@@ -73,13 +75,10 @@ export async function measureOverload(options: Options, say: Say): Promise<boole
   say(
     `3 nodes with ${plan.cpuPercent === 0 ? 'the whole machine' : `${plan.cpuPercent} % of a core each`}, ${plan.workload}s on ${plan.connections} pipelined connections`
   )
-  const runs: Record<string, Run> = {}
   let isReached = true
   for (const protocol of words.length === 0 ? ['http', 'redis'] : words) {
-    runs[protocol] = await onCluster(protocol, plan)
-    isReached = report(protocol, runs[protocol], say) && isReached
+    isReached = report(protocol, await onCluster(protocol, plan), say) && isReached
   }
-  say(`written to ${writeResults('overload', { plan, runs })}`)
   return isReached
 }
 
@@ -89,8 +88,8 @@ async function onCluster(protocol: string, plan: Plan): Promise<Run> {
   const groups: CpuGroup[] = []
   try {
     await pipelines.open(
-      system.set.base,
-      protocol === 'http' ? httpProtocol(system[plan.workload]) : redisProtocol(plan.workload),
+      system.url,
+      protocol === 'http' ? httpProtocol(system.http[plan.workload]) : redisProtocol(plan.workload),
       plan.connections
     )
     pipelines.closedLoop(IN_FLIGHT_COUNT)
@@ -118,7 +117,7 @@ function cpuGroup(percent: number): CpuGroup {
 
 async function overload(system: GoKeyDb, pipelines: Pipelines, plan: Plan): Promise<Run> {
   const terms = async (): Promise<number> =>
-    ((await json(system.set.base, '/v1/partitions')) as { partitions: Array<{ term: number }> }).partitions.reduce(
+    ((await json(system.url, '/v1/partitions')) as { partitions: Array<{ term: number }> }).partitions.reduce(
       (sum, { term }) => sum + term,
       0
     )
@@ -164,7 +163,11 @@ async function overload(system: GoKeyDb, pipelines: Pipelines, plan: Plan): Prom
   }
 }
 
-function report(protocol: string, { carried, before, during, after, electionCount, warnings }: Run, say: Say): boolean {
+function report(
+  protocol: string,
+  { carried, before, during, after, electionCount, warnings }: Run,
+  say: (line: string) => void
+): boolean {
   const all = [...during, ...after]
   const share = total(all, 'succeeded') / (total(all, 'succeeded') + total(all, 'failed'))
   const times = (...names: Array<keyof Counts>): string =>
@@ -192,3 +195,5 @@ function report(protocol: string, { carried, before, during, after, electionCoun
   )
   return isReached
 }
+
+await runCheck(USAGE, measureOverload)

@@ -1,23 +1,18 @@
-/** `npm run bench -- queues`: BullMQ's jobs a second beside one Redis, and with a large backlog. */
+/** A large backlog of BullMQ's jobs neither slows a queue down nor exceeds the nodes' memory limit. */
 import { randomBytes } from 'node:crypto'
 import { loadBullMq } from './bullmq.js'
 import type { BullMq, Queue } from './bullmq.js'
 import { anonymousMib } from '../../process/memory-groups.js'
-import { each, freePorts, temporaryDirectory } from '../../process/processes.js'
-import { percent, verdictOf } from '../../bench/alternate.js'
-import type { Options } from '../../support/options.js'
-import { Servers } from '../../support/servers.js'
-import { comeToRest } from '../../bench/redis/contenders.js'
-import { redisCli } from '../../support/redis-cli.js'
-import { writeResults } from '../../bench/results-file.js'
-import type { Say } from '../../bench/session.js'
-import { ratioOfSums } from '../../support/statistics.js'
+import { each, temporaryDirectory } from '../../process/processes.js'
+import { runCheck } from '../checks.js'
+import { formatPercent, ratioOfSums } from '../../support/statistics.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
-import { residentMib, usageOf } from '../../support/usage.js'
+import type { GoKeyDb } from '../../support/cluster.js'
+import { residentMib, waitUntilIdle } from '../../support/usage.js'
 
 const CONCURRENCY = 50
-/** Shares of Redis' jobs a second, and of our own without a backlog. */
-const OWED = { threeNodes: 0.25, oneNode: 0.4, backlog: 0.7 } as const
+/** The lowest acceptable rate, as a share of that without a backlog. */
+const SHARE_MIN = 0.7
 const MEMORY_MIB = 512
 const BULK_JOB_COUNT = 100
 const JOB_OPTIONS = { removeOnComplete: true }
@@ -30,12 +25,6 @@ interface Effort {
   readonly warmUpJobCount: number
 }
 
-interface Server {
-  readonly pids: readonly number[]
-  readonly port: number
-  stop(): Promise<void>
-}
-
 const newData = (): object => ({ text: randomBytes(75).toString('base64') })
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const rateOf = (samples: readonly Sample[]): string =>
@@ -43,25 +32,17 @@ const rateOf = (samples: readonly Sample[]): string =>
 
 /** One queue in one system, and what was measured there. */
 class Side {
-  readonly name: string
-  readonly server: Server
-  readonly added: Sample[] = []
+  readonly server: GoKeyDb
   readonly processed: Sample[] = []
   readonly #bullMq: BullMq
   readonly #connection: object
   readonly #queue: Queue
 
-  constructor(bullMq: BullMq, name: string, server: Server) {
-    this.name = name
+  constructor(bullMq: BullMq, server: GoKeyDb) {
     this.server = server
     this.#bullMq = bullMq
-    this.#connection = { host: '127.0.0.1', port: server.port, db: 1 }
+    this.#connection = { host: '127.0.0.1', port: server.redisPorts[0], db: 1 }
     this.#queue = new bullMq.Queue('jobs', { connection: this.#connection })
-  }
-
-  /** A job's whole way. */
-  get both(): Sample[] {
-    return this.added.map(([count, seconds], round) => [count, seconds + (this.processed[round]?.[1] ?? NaN)])
   }
 
   async warmUp(jobCount: number): Promise<void> {
@@ -70,7 +51,7 @@ class Side {
   }
 
   async round(jobCount: number): Promise<void> {
-    this.added.push(await this.#add(jobCount))
+    await this.#add(jobCount)
     this.processed.push(await this.process(jobCount))
   }
 
@@ -100,7 +81,7 @@ class Side {
     })
     const seconds = (performance.now() - startMs) / 1000
     await worker.close()
-    await comeToRest(this.server.pids)
+    await waitUntilIdle(this.server.pids)
     return [jobCount, seconds]
   }
 
@@ -109,79 +90,21 @@ class Side {
     await this.server.stop()
   }
 
-  async #add(jobCount: number): Promise<Sample> {
-    const startMs = performance.now()
+  async #add(jobCount: number): Promise<void> {
     await each(upTo(jobCount), CONCURRENCY, async () => void (await this.#queue.add('job', newData(), JOB_OPTIONS)))
-    return [jobCount, (performance.now() - startMs) / 1000]
   }
-}
-
-async function startNodes(nodes: number, flags: readonly string[] = []): Promise<Server> {
-  const { pids, urls, stop } = await startGoKeyDb(temporaryDirectory(), { ...LAYOUT_DEFAULT, nodes, flags })
-  return { pids, port: Number(new URL(urls[0] as string).port), stop }
-}
-
-async function startRedis(): Promise<Server> {
-  const port = await freePorts(1)
-  const settings = {
-    bind: '127.0.0.1',
-    port,
-    dir: temporaryDirectory(),
-    appendonly: 'yes',
-    appendfsync: 'always',
-    save: ''
-  }
-  const servers = new Servers('redis-server', [
-    Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)])
-  ])
-  await servers.until('Redis listens', async () => (await redisCli(port, ['ping'])) === 'PONG')
-  return { pids: servers.pids, port, stop: () => servers.stop() }
-}
-
-async function besideRedis(bullMq: BullMq, effort: Effort, say: Say): Promise<boolean> {
-  const redis = new Side(bullMq, 'redis', await startRedis())
-  const own = [
-    { side: new Side(bullMq, 'three nodes', await startNodes(3)), owed: OWED.threeNodes },
-    { side: new Side(bullMq, 'one node', await startNodes(1)), owed: OWED.oneNode }
-  ]
-  const sides = [redis, ...own.map(({ side }) => side)]
-  for (const side of sides) await side.warmUp(effort.warmUpJobCount)
-  for (let round = 1; round <= effort.rounds; round++) {
-    for (const side of round % 2 === 1 ? sides : sides.toReversed()) {
-      const cpuSeconds = (): number[] => [side.server.pids, [process.pid]].map((pids) => usageOf(pids).cpuSeconds)
-      const before = cpuSeconds()
-      await side.round(effort.jobCount)
-      const [servers, client] = cpuSeconds().map((seconds, at) =>
-        ((1e6 * (seconds - (before[at] as number))) / effort.jobCount).toFixed(0)
-      )
-      say(
-        `round ${round}, ${side.name}: ${rateOf(side.added.slice(-1))} added and ${rateOf(side.processed.slice(-1))} processed a second; CPU for a job: servers ${servers} µs, client ${client} µs`
-      )
-    }
-  }
-  for (const side of sides) await side.stop()
-  for (const { name, added, processed, both } of sides)
-    say(`${name}: ${rateOf(added)} added, ${rateOf(processed)} processed, ${rateOf(both)} added and processed a second`)
-  const verdicts = own.map(({ side, owed }) => {
-    const [added, processed] = (['added', 'processed'] as const).map((way) =>
-      percent(ratioOfSums(side[way], redis[way]))
-    )
-    const both = ratioOfSums(side.both, redis.both)
-    say(
-      `${side.name}, of Redis' rate: added ${added}, processed ${processed}, both ${percent(both)}; ${verdictOf(both, owed)}`
-    )
-    return both.value >= owed
-  })
-  const samples = sides.map(({ name, added, processed }) => ({ name, added, processed }))
-  say(`written to ${writeResults('queues', { effort, samples })}`)
-  return verdicts.every(Boolean)
 }
 
 /** The backlog is worked off in slices. Between them, a second cluster processes jobs that it has just got. */
-async function withBacklog(bullMq: BullMq, backlogCount: number, effort: Effort, say: Say): Promise<boolean> {
+async function withBacklog(
+  bullMq: BullMq,
+  backlogCount: number,
+  effort: Effort,
+  say: (line: string) => void
+): Promise<boolean> {
   const flags = [`--memory=${MEMORY_MIB}MiB`]
-  const full = new Side(bullMq, 'with the backlog', await startNodes(3, flags))
-  const empty = new Side(bullMq, 'without', await startNodes(3, flags))
+  const full = new Side(bullMq, await startGoKeyDb(temporaryDirectory(), { ...LAYOUT_DEFAULT, flags }))
+  const empty = new Side(bullMq, await startGoKeyDb(temporaryDirectory(), { ...LAYOUT_DEFAULT, flags }))
   const peak = { residentMib: 0, anonymousMib: 0 }
   const sampler = setInterval(() => {
     peak.residentMib = Math.max(peak.residentMib, ...full.server.pids.map(residentMib))
@@ -193,7 +116,7 @@ async function withBacklog(bullMq: BullMq, backlogCount: number, effort: Effort,
   say(
     `${await full.waitingCount()} jobs wait, added in bulks in ${((performance.now() - startMs) / 1000).toFixed(0)} s`
   )
-  await comeToRest(full.server.pids)
+  await waitUntilIdle(full.server.pids)
   for (let round = 0, waitingCount; (waitingCount = await full.waitingCount()) > 0; round++) {
     full.processed.push(await full.process(Math.ceil(waitingCount / (effort.rounds - round))))
     await empty.round(effort.jobCount)
@@ -205,32 +128,23 @@ async function withBacklog(bullMq: BullMq, backlogCount: number, effort: Effort,
   for (const side of [full, empty]) await side.stop()
   const ratio = ratioOfSums(full.processed, empty.processed)
   say(
-    `${rateOf(full.processed)} processed a second, and ${rateOf(empty.processed)} without a backlog: ${percent(ratio)}; ${verdictOf(ratio, OWED.backlog)}`
+    `${rateOf(full.processed)} processed a second, and ${rateOf(empty.processed)} without a backlog: ${formatPercent(ratio)}`
   )
   say(
     `peak of a node with ${flags.join('')}: ${peak.residentMib.toFixed(0)} MiB resident, and ${peak.anonymousMib.toFixed(0)} MiB without mapped files, which the kernel can drop`
   )
-  const samples = [full, empty].map(({ name, processed }) => ({ name, processed }))
-  say(`written to ${writeResults('queues-backlog', { effort, backlogCount, peak, samples })}`)
-  return ratio.value >= OWED.backlog && peak.anonymousMib <= MEMORY_MIB
+  return ratio.value >= SHARE_MIN && peak.anonymousMib <= MEMORY_MIB
 }
 
-/** @returns whether the targets are reached */
-export async function measureQueues(options: Options, say: Say): Promise<boolean> {
+const USAGE = 'npm run suite -- queue-backlog [--backlog 1000000] [--rounds 20] [--jobs 3000] [--warm-up-jobs 10000]'
+
+await runCheck(USAGE, async (options, say) => {
   const effort = {
     rounds: options.number('--rounds', 20, { min: 2 }),
     jobCount: options.number('--jobs', 3000),
     warmUpJobCount: options.number('--warm-up-jobs', 10_000)
   }
-  const backlogCount = options.number('--backlog', 0)
+  const backlogCount = options.number('--backlog', 1_000_000)
   options.end()
-  say(
-    `BullMQ adds ${effort.jobCount} jobs of 100 bytes and then processes them, ${CONCURRENCY} at a time, in ${effort.rounds} alternating rounds`
-  )
-  say(
-    'the client is at the master; each write is synced; completed jobs are removed; errors are for a confidence of 95 %'
-  )
-  // After an error, the servers end with this process.
-  const bullMq = await loadBullMq()
-  return backlogCount > 0 ? withBacklog(bullMq, backlogCount, effort, say) : besideRedis(bullMq, effort, say)
-}
+  return withBacklog(await loadBullMq(), backlogCount, effort, say)
+})

@@ -41,7 +41,7 @@ interface Timed {
 }
 
 /**
- * `npm run bench -- moves [--partitions N] [--keys N] [--value-bytes N] [--rate N]`: measures changes to a four-node
+ * `npm run suite -- moves [--partitions N] [--keys N] [--value-bytes N] [--rate N]`: measures changes to a four-node
  * cluster with a lot of data. One node is lost, one joins, the number of partitions doubles and halves, and one node
  * leaves. All this happens twice: first without load, which shows the time for copying, and then with half of the
  * cluster's maximum load.

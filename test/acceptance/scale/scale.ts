@@ -2,7 +2,7 @@ import { ask } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
 import { JoinedNodes } from '../../support/joined-nodes.js'
 import { Ledger } from '../../support/ledger.js'
-import { VALUE_BYTES } from '../../support/wrk.js'
+import { VALUE_BYTES } from '../../support/requests.js'
 import { scaleTo } from './moves.js'
 import type { Options } from '../../support/options.js'
 import { SteadyLoad } from '../../support/steady-load.js'
@@ -123,7 +123,7 @@ export async function measureScaling(options: ScalingOptions, say: (line: string
   return problems
 }
 
-/** `npm run bench -- scale […]`: returns whether all targets were reached. */
+/** `npm run suite -- scale […]`: returns whether all targets were reached. */
 export async function reportScaling(options: Options, say: (line: string) => void): Promise<boolean> {
   const { nodes, keys, perSecond, secondsBefore, ratioMax, patienceSeconds } = scalingOptionsDefault
   const chosen = {

@@ -1,0 +1,66 @@
+import { ask, each, eventually } from '../../process/processes.js'
+import { keyCountOf, requestOf, VALUE_BYTES } from '../../support/requests.js'
+import type { Work } from '../../support/requests.js'
+import type { System } from '../../support/system.js'
+import { prepareWrk } from '../../support/wrk.js'
+import type { Load } from '../runner.js'
+import { range, timeOperations } from './common.js'
+import type { LoadShape } from './common.js'
+
+/** So many keys that each of twelve nodes is all but certain to be the master of one. */
+const FAILOVER_KEY_COUNT = 64
+
+/** The size of the values that all keys of a system have, by its set request. */
+const preloadedBytes = new WeakMap<Work, number>()
+
+async function preloadKeys(set: Work, valueBytes: number): Promise<void> {
+  if (preloadedBytes.get(set) === valueBytes) return
+  preloadedBytes.set(set, valueBytes)
+  await each(range(keyCountOf(valueBytes)), 64, async (key) => {
+    const { method, path, body } = requestOf(set, key, valueBytes)
+    const response = await ask(set.base, method, path, body)
+    if (response.status >= 300) throw new Error(`${method} ${set.base}${path}: ${response.status} ${response.body}`)
+  })
+}
+
+/** Sets or gets of random keys, by wrk. Every get finds its key. */
+export async function httpLoad(
+  http: NonNullable<System['http']>,
+  { operation, connections, valueBytes }: LoadShape
+): Promise<Load> {
+  const runWrk = prepareWrk(http[operation], valueBytes)
+  if (operation === 'get') await preloadKeys(http.set, valueBytes)
+  else preloadedBytes.delete(http.set)
+  return { run: ({ seconds }) => runWrk({ connections, seconds }) }
+}
+
+/** Sends a signal to a master, and waits until all keys can be written again. */
+export async function failoverLoad(set: Work, masterPid: number, signal: NodeJS.Signals): Promise<Load> {
+  const unwritten = new Set(range(FAILOVER_KEY_COUNT))
+  const write = async (key: number): Promise<boolean> => {
+    const { method, path, body } = requestOf(set, key, VALUE_BYTES)
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' }
+    const response = await fetch(set.base + path, { method, headers, body: body ?? null })
+    await response.arrayBuffer()
+    return response.ok && unwritten.delete(key)
+  }
+  // A write that etcd has forwarded to its failed leader hangs for seconds. So one key is retried without waiting for
+  // earlier attempts, and the others as soon as that succeeds.
+  const writeAll = (): Promise<unknown> => Promise.allSettled([...unwritten].map(write))
+  const retry = (): boolean => {
+    const [key] = unwritten
+    if (key !== undefined) void Promise.allSettled([write(key).then((isWritten) => isWritten && writeAll())])
+    return key === undefined
+  }
+  // Opens the connections.
+  await writeAll()
+  return {
+    run: () =>
+      timeOperations(1, async () => {
+        for (const key of range(FAILOVER_KEY_COUNT)) unwritten.add(key)
+        process.kill(masterPid, signal)
+        void writeAll()
+        await eventually('writes succeed again', retry)
+      })
+  }
+}

@@ -1,0 +1,97 @@
+/** Clients that run in the benchmark's own process. */
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
+import { createRequire } from 'node:module'
+import { pathToFileURL } from 'node:url'
+import type * as Client from '../../../src/client.js'
+import { packagesOf } from '../../acceptance/fetched.js'
+import { loadBullMq } from '../../acceptance/queues/bullmq.js'
+import { each } from '../../process/processes.js'
+import { keyCountOf, VALUE_BYTES } from '../../support/requests.js'
+import { quantile } from '../../support/statistics.js'
+import type { System } from '../../support/system.js'
+import type { Load } from '../runner.js'
+import { range, timeOperations } from './common.js'
+
+const BULK_JOB_COUNT = 500
+const WORKER_CONCURRENCY = 50
+
+interface KeyValueClient {
+  set(key: string, value: string): PromiseLike<unknown>
+  get(key: string): PromiseLike<unknown>
+  close(): Promise<void>
+}
+
+/** What is used of etcd3, which the compiler does not have. */
+type Etcd3 = new (options: { hosts: string }) => {
+  put(key: string): { value(value: string): PromiseLike<unknown> }
+  get(key: string): PromiseLike<unknown>
+  close(): void
+}
+
+/** A build of GoKeyDB is measured with its own client. */
+async function connectTo({ main, url }: System): Promise<KeyValueClient> {
+  if (main !== undefined)
+    return ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)
+  const library = createRequire(`${await packagesOf('bench', 'test/bench/packages')}/`)('etcd3') as { Etcd3: Etcd3 }
+  const etcd = new library.Etcd3({ hosts: url })
+  return {
+    set: (key, value) => etcd.put(key).value(value),
+    get: (key) => etcd.get(key),
+    close: async () => etcd.close()
+  }
+}
+
+/** Sets or gets of random keys through the Node.js client of GoKeyDB or etcd. */
+export async function libraryLoad(system: System, operation: 'set' | 'get', concurrency: number): Promise<Load> {
+  const client = await connectTo(system)
+  const values = range(keyCountOf(VALUE_BYTES)).map(() => randomBytes(0.75 * VALUE_BYTES).toString('base64'))
+  const calls = {
+    set: async (key: number) => void (await client.set(`key-${key}`, values[key] as string)),
+    get: async (key: number) => void (await client.get(`key-${key}`))
+  }
+  if (operation === 'get') await each(range(values.length), concurrency, calls.set)
+  return {
+    async run({ count }) {
+      const latenciesMs = new Float64Array(count)
+      const result = await timeOperations(count, () =>
+        each(range(count), concurrency, async (index) => {
+          const startMs = performance.now()
+          await calls[operation](randomInt(values.length))
+          latenciesMs[index] = performance.now() - startMs
+        })
+      )
+      return { ...result, p99Ms: quantile(latenciesMs.sort(), 0.99) }
+    },
+    close: () => client.close()
+  }
+}
+
+/** Each run adds jobs in bulk to a new queue of BullMQ, and then completes them. */
+export async function jobsLoad(port: number): Promise<Load> {
+  const { Queue, Worker } = await loadBullMq()
+  const connection = { host: '127.0.0.1', port, db: 1 }
+  const jobs = range(BULK_JOB_COUNT).map((index) => ({ name: 'job', data: { index }, opts: {} }))
+  return {
+    async run(length) {
+      const count = Math.ceil(length.count / jobs.length) * jobs.length
+      const name = randomUUID().slice(0, 8)
+      const queue = new Queue(name, { connection })
+      const worker = new Worker(name, async () => {}, { connection, concurrency: WORKER_CONCURRENCY, autorun: false })
+      try {
+        await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()])
+        return await timeOperations(count, async () => {
+          for (let added = 0; added < count; added += jobs.length) await queue.addBulk(jobs)
+          await new Promise<void>((resolve, reject) => {
+            let completed = 0
+            worker.on('error', reject).on('completed', () => {
+              if (++completed === count) resolve()
+            })
+            worker.run().catch(reject)
+          })
+        })
+      } finally {
+        await Promise.all([worker.close(), queue.close()])
+      }
+    }
+  }
+}

@@ -1,0 +1,41 @@
+import { run } from '../../acceptance/redis/programs.js'
+import { keyCountOf } from '../../support/requests.js'
+import type { Load } from '../runner.js'
+import type { LoadShape } from './common.js'
+
+/** Random sets per key before gets are measured. About one key in 150 stays absent. */
+const PRELOAD_FACTOR = 5
+
+/**
+ * Runs redis-benchmark, which fails at the first error reply.
+ * @param args its arguments, separated by spaces
+ * @param countMin the fewest commands of a run. It times in ms, so a very short run would have no rate
+ */
+export const commandLoad = (port: number, args: string, countMin = 500): Load => ({
+  async run(length) {
+    const count = Math.max(countMin, length.count)
+    const { out, output } = await run('redis-benchmark', `-p ${port} -n ${count} --csv ${args}`.split(' '))
+    const [names = [], cells = []] = out
+      .trim()
+      .replaceAll('"', '')
+      .split('\n')
+      .slice(-2)
+      .map((line) => line.split(','))
+    const [perSecond = NaN, p99Ms = NaN] = ['rps', 'p99_latency_ms'].map((name) => Number(cells[names.indexOf(name)]))
+    if (!Number.isFinite(perSecond + p99Ms)) throw new Error(`redis-benchmark (7 or later) reported no rate: ${output}`)
+    return { count, perSecond, p99Ms }
+  }
+})
+
+/** `SET` or `GET` of random keys, with `pipeline` commands at a time on each connection. */
+export async function stringLoad(
+  port: number,
+  { operation, connections, valueBytes }: LoadShape,
+  pipeline: number
+): Promise<Load> {
+  const keyCount = keyCountOf(valueBytes)
+  const data = `-r ${keyCount} -d ${valueBytes}`
+  if (operation === 'get')
+    await commandLoad(port, `-t set -P 16 ${data}`).run({ seconds: 0, count: PRELOAD_FACTOR * keyCount })
+  return commandLoad(port, `-t ${operation} -c ${connections} -P ${pipeline} ${data}`, 10 * connections * pipeline)
+}

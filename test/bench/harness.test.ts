@@ -1,0 +1,85 @@
+import { expect, suite } from '../harness.js'
+import { findLosses } from './ratchet.js'
+import { formatDetails, formatSummary } from './report.js'
+import { BenchmarkRunner } from './runner.js'
+import type { Row, Run, Sample, Workload } from './runner.js'
+
+const workload: Workload = { title: 'Sets', prepare: () => undefined }
+
+/** The machine's speed differs in each round. The first system is worse by `factors` in `lostCount` of them. */
+function makeRow(roundCount: number, lostCount: number, factors: Partial<Sample>): Row {
+  const makeSamples = (count: number): Sample[] =>
+    Array.from({ length: roundCount }, (_, round) => {
+      const { perSecond = 1, serverCpuUs = 1, p99Ms = 1 } = round < count ? factors : {}
+      return { count: 1, perSecond: 1000 * (round + 1) * perSecond, serverCpuUs: 100 * serverCpuUs, p99Ms: 10 * p99Ms }
+    })
+  return { workload, samples: [makeSamples(lostCount), makeSamples(0), []] }
+}
+
+suite('the ratchet', ({ test }) => {
+  test('fails on a loss in 12 of 15 rounds, but not in 11', () => {
+    for (const factors of [{ perSecond: 0.9 }, { serverCpuUs: 1.1 }, { p99Ms: 1.3 }])
+      expect.equal(
+        [11, 12].map((lostCount) => findLosses([makeRow(15, lostCount, factors)]).length),
+        [0, 1]
+      )
+  })
+
+  test('accepts gains, and losses within the tolerance', () => {
+    expect.equal(findLosses([makeRow(15, 15, { perSecond: 2, serverCpuUs: 0.5, p99Ms: 0.5 })]), [])
+    expect.equal(findLosses([makeRow(15, 15, { perSecond: 0.96, serverCpuUs: 1.04, p99Ms: 1.2 })]), [])
+  })
+
+  test('does not pass a run that is too short to show a loss', () => {
+    expect.match(findLosses([makeRow(5, 0, {})]).join(), 'too few rounds')
+  })
+})
+
+suite('the report', ({ test }) => {
+  test('shows medians, ratios to the first system, and what a system does not support', () => {
+    const [titles, rows] = [['a', 'b', 'c'], [makeRow(3, 3, { perSecond: 2, serverCpuUs: 0.5 })]]
+    expect.is(formatSummary(titles, rows).split('\n').at(-1), '| Sets | 4,000/s | 2,000/s | – | 2.00× | – |')
+    expect.equal(formatDetails(titles, rows).split('\n').slice(-2), [
+      '|  | b | 2,000/s | ± 50 % | 10 ms | 100 µs | – | – |',
+      '|  | *a ÷ b* | 2.00× |  | 1.00× | 0.50× | – | – |'
+    ])
+  })
+})
+
+suite('the benchmark runner', ({ test }) => {
+  /** Runs two rounds on each of two clusters of the systems a and b. `respond` gets the number of the run, from 1. */
+  async function runWith(respond: (number: number) => Run) {
+    const [events, errors]: [string[], string[]] = [[], []]
+    const launchers = ['a', 'b'].map((title) => ({
+      title,
+      version: '',
+      start: async () => ({ pids: [], url: title, stop: async () => void events.push(`-${title}`) })
+    }))
+    let number = 0
+    const prepare: Workload['prepare'] = ({ url }) => ({
+      async run({ count }) {
+        events.push(url + count)
+        return respond(++number)
+      }
+    })
+    const schedule = { clusters: 2, rounds: 2, seconds: 1, warmUpSeconds: 0 }
+    const runner = new BenchmarkRunner(launchers, schedule, { progress() {}, error: (text) => errors.push(text) })
+    const [row] = await runner.run([{ ...workload, prepare }])
+    return {
+      events: events.join(' '),
+      errors,
+      rates: row?.samples.map((all) => all.map((one) => one.perSecond).join())
+    }
+  }
+
+  test('alternates the order, sizes a run by the last rate, and reports failures without unpairing rounds', async () => {
+    expect.equal(
+      await runWith((number) => ({ count: Number(number !== 4), perSecond: number, failures: Number(number === 5) })),
+      {
+        events: 'a500 b500 b2 a1 -a -b b500 a500 a6 b5 -a -b',
+        errors: ['Sets: Error: no operation has succeeded at a', 'Sets: 1 requests to b failed'],
+        rates: ['1,6,7', '2,5,8']
+      }
+    )
+  })
+})

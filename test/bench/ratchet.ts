@@ -1,0 +1,40 @@
+/** Decides whether the working tree is slower than the baseline. */
+import { median } from '../support/statistics.js'
+import { pairRatios } from './report.js'
+import type { Row } from './runner.js'
+
+/** Move this forward after a gain. It stays where it is otherwise, so that small losses add up until they show. */
+export const BASELINE_COMMIT = '94c602bd'
+
+/** When a round counts as lost, by the ratio of the working tree to the baseline. The p99 is the noisiest. */
+const TOLERANCES = [
+  { metric: 'perSecond', name: 'rate', isLoss: (ratio: number) => ratio < 0.95 },
+  { metric: 'serverCpuUs', name: 'CPU time', isLoss: (ratio: number) => ratio > 1.05 },
+  { metric: 'p99Ms', name: 'p99', isLoss: (ratio: number) => ratio > 1.25 }
+] as const
+
+/** The level of the sign test: 12 lost rounds of 15 are significant, or 6 of 6. */
+const SIGNIFICANCE = 0.02
+
+/** The probability of at least `lostCount` heads in `roundCount` tosses of a coin. */
+function signTest(lostCount: number, roundCount: number): number {
+  let [sum, term] = [0, 0.5 ** roundCount]
+  for (let heads = roundCount; heads >= lostCount; heads--) {
+    sum += term
+    term *= heads / (roundCount - heads + 1)
+  }
+  return sum
+}
+
+/** Describes each significant loss of the first system against the second, and each row too short to show one. */
+export const findLosses = (rows: readonly Row[]): string[] =>
+  rows.flatMap(({ workload: { title }, samples: [current = [], baseline = []] }) => {
+    const roundCount = Math.min(current.length, baseline.length)
+    if (signTest(roundCount, roundCount) > SIGNIFICANCE) return `${title}: too few rounds for a verdict; raise --rounds`
+    return TOLERANCES.flatMap(({ metric, name, isLoss }) => {
+      const ratios = pairRatios(current, baseline, metric)
+      const lostCount = ratios.filter(isLoss).length
+      if (signTest(lostCount, ratios.length) > SIGNIFICANCE) return []
+      return `${title}: the ${name} is ${median(ratios).toFixed(2)}× the baseline's, and worse in ${lostCount} of ${ratios.length} rounds`
+    })
+  })

@@ -1,0 +1,186 @@
+/** Runs workloads on systems in alternating rounds, so that a change in the machine's speed affects all alike. */
+import type { System } from '../support/system.js'
+import { cpuSeconds, residentMib, waitUntilIdle } from '../support/usage.js'
+
+/** What a client reports of one run. `count` and `perSecond` cover only successful operations. */
+export interface Run {
+  readonly count: number
+  readonly perSecond: number
+  readonly p99Ms?: number
+  readonly failures?: number
+}
+
+/** A client that is ready to load one system. */
+export interface Load {
+  /** Runs for `seconds`. A client without a time limit executes `count` operations, which take about as long. */
+  run(length: { readonly seconds: number; readonly count: number }): Promise<Run>
+  close?(): Promise<void>
+}
+
+export interface Workload {
+  readonly title: string
+  /** A fault destroys its system, so each round starts a new one. It is one operation, and is shown as a duration. */
+  readonly isFault?: true
+  /** @returns undefined if the system does not support the workload */
+  prepare(system: System): Load | undefined | Promise<Load>
+}
+
+export interface SystemLauncher {
+  readonly title: string
+  readonly version: string
+  start(): Promise<System>
+}
+
+/** One round of one system. CPU times are per operation; memory is that of the largest server after the round. */
+export interface Sample extends Run {
+  readonly serverCpuUs?: number
+  readonly clientCpuUs?: number
+  readonly residentMib?: number
+}
+
+/** The samples of a workload: a list for each system, in the order of the rounds. */
+export interface Row {
+  readonly workload: Workload
+  readonly samples: readonly Sample[][]
+}
+
+export interface Schedule {
+  /** How often everything is repeated on new processes. Two clusters of one build differ by several percent. */
+  readonly clusters: number
+  readonly rounds: number
+  readonly seconds: number
+  readonly warmUpSeconds: number
+}
+
+export interface Reporter {
+  /** @param share from 0 to 1 */
+  progress(share: number, activity: string): void
+  /** A workload has failed, or some of its operations have. The other workloads still run. */
+  error(message: string): void
+}
+
+/** The assumed rate of a load that has not run yet. */
+const FIRST_PER_SECOND = 500
+
+/** Takes the samples of one workload on one system. */
+interface Sampler {
+  sample(seconds: number): Promise<Sample | undefined>
+  close?(): Promise<void> | undefined
+}
+
+async function prepareSampler(workload: Workload, system: System, warmUpSeconds: number): Promise<Sampler> {
+  const load = await workload.prepare(system)
+  if (load === undefined) return { sample: async () => undefined }
+  let perSecond = FIRST_PER_SECOND
+  const run = async (seconds: number): Promise<Run> => {
+    const result = await load.run({ seconds, count: Math.ceil(perSecond * seconds) })
+    perSecond = result.perSecond
+    return result
+  }
+  for (const endMs = performance.now() + 1000 * warmUpSeconds; performance.now() < endMs;) await run(1)
+  await waitUntilIdle(system.pids)
+  return {
+    async sample(seconds) {
+      const [serversBefore, clientBefore] = [cpuSeconds(system.pids), cpuSeconds([process.pid])]
+      const result = await run(seconds)
+      if (result.count === 0) throw new Error(`no operation has succeeded at ${system.url}`)
+      await waitUntilIdle(system.pids)
+      return {
+        ...result,
+        serverCpuUs: (1e6 * (cpuSeconds(system.pids) - serversBefore)) / result.count,
+        clientCpuUs: (1e6 * (cpuSeconds([process.pid]) - clientBefore)) / result.count,
+        residentMib: Math.max(...system.pids.map(residentMib))
+      }
+    },
+    close: () => load.close?.()
+  }
+}
+
+const faultSampler = (workload: Workload, launcher: SystemLauncher): Sampler => ({
+  async sample(seconds) {
+    const system = await launcher.start()
+    try {
+      return await (await workload.prepare(system))?.run({ seconds, count: 1 })
+    } finally {
+      await system.stop()
+    }
+  }
+})
+
+export class BenchmarkRunner {
+  readonly #launchers: readonly SystemLauncher[]
+  readonly #schedule: Schedule
+  readonly #reporter: Reporter
+  readonly #running = new Map<SystemLauncher, System>()
+
+  constructor(launchers: readonly SystemLauncher[], schedule: Schedule, reporter: Reporter) {
+    this.#launchers = launchers
+    this.#schedule = schedule
+    this.#reporter = reporter
+  }
+
+  async run(workloads: readonly Workload[]): Promise<Row[]> {
+    const { clusters } = this.#schedule
+    const rows = workloads.map((workload): Row => ({ workload, samples: this.#launchers.map(() => []) }))
+    for (let cluster = 0; cluster < clusters; cluster++) {
+      for (const [index, row] of rows.entries()) {
+        try {
+          await this.#measure(row, cluster, (share, activity) => {
+            const total = (cluster + (index + share) / rows.length) / clusters
+            this.#reporter.progress(total, `${row.workload.title}: ${activity}`)
+          })
+        } catch (error) {
+          this.#reporter.error(`${row.workload.title}: ${String(error)}`)
+          await this.#stopSystems()
+        }
+      }
+      await this.#stopSystems()
+    }
+    return rows
+  }
+
+  async #measure({ workload, samples }: Row, cluster: number, progress: Reporter['progress']): Promise<void> {
+    const { rounds, seconds } = this.#schedule
+    const samplers: Sampler[] = []
+    try {
+      for (const launcher of this.#launchers) {
+        progress(0, `preparing ${launcher.title}`)
+        samplers.push(await this.#prepare(workload, launcher))
+      }
+      for (let round = 1; round <= rounds; round++) {
+        progress(round / (rounds + 1), `round ${round} of ${rounds}`)
+        const taken = new Map<number, Sample>()
+        const order = [...samplers.entries()]
+        for (const [index, sampler] of (cluster + round) % 2 === 1 ? order : order.reverse()) {
+          const sample = await sampler.sample(seconds)
+          if (sample !== undefined) taken.set(index, sample)
+        }
+        // Only complete rounds are kept, because ratios pair the samples by position.
+        for (const [index, sample] of taken) {
+          samples[index]?.push(sample)
+          if ((sample.failures ?? 0) > 0)
+            this.#reporter.error(
+              `${workload.title}: ${sample.failures} requests to ${this.#launchers[index]?.title} failed`
+            )
+        }
+      }
+    } finally {
+      for (const sampler of samplers) await sampler.close?.()
+    }
+  }
+
+  async #prepare(workload: Workload, launcher: SystemLauncher): Promise<Sampler> {
+    if (workload.isFault) return faultSampler(workload, launcher)
+    const running = this.#running.get(launcher)
+    const system = running ?? (await launcher.start())
+    this.#running.set(launcher, system)
+    // V8 optimizes each new node by itself, on shared cores. Three nodes need about 20 s, seven default warm-ups.
+    const factor = running === undefined && system.main !== undefined ? 4 + system.pids.length : 1
+    return prepareSampler(workload, system, factor * this.#schedule.warmUpSeconds)
+  }
+
+  async #stopSystems(): Promise<void> {
+    for (const system of this.#running.values()) await system.stop()
+    this.#running.clear()
+  }
+}

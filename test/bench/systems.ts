@@ -1,0 +1,96 @@
+/** The systems that can be measured. A new one is a row of `SYSTEMS`. */
+import { statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { countText } from '../../src/cli/output/text.js'
+import { run } from '../acceptance/redis/programs.js'
+import { MAIN, temporaryDirectory } from '../process/processes.js'
+import { startGoKeyDb } from '../support/cluster.js'
+import type { Layout } from '../support/cluster.js'
+import { UsageError } from '../support/options.js'
+import { startEtcd, startRedis } from '../support/servers.js'
+import type { System } from '../support/system.js'
+import { BASELINE_COMMIT } from './ratchet.js'
+import type { SystemLauncher } from './runner.js'
+
+interface SystemRow {
+  readonly about: string
+  /** A build of GoKeyDB has one launcher for each layout. */
+  prepare(layouts: readonly Layout[]): Promise<SystemLauncher[]>
+}
+
+interface Build {
+  readonly title: string
+  readonly version: string
+  readonly main: string
+}
+
+export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
+  gokeydb: buildRow('the working tree', findWorkingTree),
+  baseline: buildRow(`commit ${BASELINE_COMMIT}`, () => buildCommit(BASELINE_COMMIT)),
+  etcd: programRow('three members of etcd 3.4 or 3.5', { title: 'etcd', program: 'etcd' }, startEtcd),
+  redis: programRow('one Redis that syncs every write', { title: 'one Redis', program: 'redis-server' }, startRedis)
+}
+
+/**
+ * @param name a row of `SYSTEMS`, the path of a built `dist/src/main.js`, or a commit
+ * @throws {UsageError} if it is none of these
+ * @throws {NotInstalled}
+ */
+export function prepareSystem(name: string, layouts: readonly Layout[]): Promise<SystemLauncher[]> {
+  const findBuild = async (): Promise<Build> =>
+    statSync(name, { throwIfNoEntry: false })?.isFile() === true
+      ? { title: name, version: name, main: resolve(name) }
+      : buildCommit(name)
+  return (SYSTEMS[name] ?? buildRow(name, findBuild)).prepare(layouts)
+}
+
+function buildRow(about: string, findBuild: () => Promise<Build>): SystemRow {
+  return {
+    about,
+    async prepare(layouts) {
+      const { title, version, main } = await findBuild()
+      return layouts.map((layout) => ({
+        title: layouts.length === 1 ? title : `${title}, ${countText(layout.partitions, 'partition')}`,
+        version: `GoKeyDB ${version}`,
+        start: () => startGoKeyDb(temporaryDirectory(), { ...layout, main })
+      }))
+    }
+  }
+}
+
+function programRow(
+  about: string,
+  { title, program }: Record<'title' | 'program', string>,
+  start: (directory: string) => Promise<System>
+): SystemRow {
+  return {
+    about,
+    async prepare() {
+      const version = /\d+\.\d+\.\d+/.exec((await run(program, ['--version'])).out)?.[0]
+      return [{ title, version: `${program} ${version}`, start: () => start(temporaryDirectory()) }]
+    }
+  }
+}
+
+async function findWorkingTree(): Promise<Build> {
+  const version = await run('git', ['describe', '--always', '--dirty']).then(
+    ({ out }) => out.trim(),
+    () => 'outside git'
+  )
+  return { title: 'GoKeyDB', version, main: MAIN }
+}
+
+/** Builds a commit with its own dependencies, in a temporary directory. */
+async function buildCommit(commit: string): Promise<Build> {
+  const { out } = await run('git', ['rev-parse', '--short', '--verify', `${commit}^{commit}`]).catch(() => {
+    throw new UsageError(
+      `"${commit}" is neither a system (${Object.keys(SYSTEMS).join(', ')}), a file, nor a commit of this clone`
+    )
+  })
+  const [version, cwd] = [out.trim(), temporaryDirectory()]
+  await run('git', ['archive', '--output', join(cwd, 'source.tar'), version])
+  await run('tar', ['-xf', 'source.tar'], { cwd })
+  // The script `prepare` builds it.
+  await run('npm', ['ci', '--ignore-scripts=false', '--no-audit', '--no-fund', '--prefix', cwd], { cwd })
+  return { title: commit, version, main: join(cwd, 'dist/src/main.js') }
+}

@@ -1,0 +1,18 @@
+import type { Work } from './requests.js'
+
+/** A running system under test: GoKeyDB, etcd or Redis. It lacks the fields of what it does not support. */
+export interface System {
+  /** All server processes. */
+  readonly pids: readonly number[]
+  /** The server to which clients connect. */
+  readonly url: string
+  /** Another server, which was a master at the start, and whose failure the system survives. */
+  readonly masterPid?: number | undefined
+  /** A set and a linearizable get over HTTP. */
+  readonly http?: Readonly<Record<'set' | 'get', Work>>
+  /** The ports of all servers for the Redis protocol, that of `url` first. */
+  readonly redisPorts?: readonly [number, ...number[]]
+  /** The executable of a GoKeyDB build. */
+  readonly main?: string
+  stop(): Promise<void>
+}
