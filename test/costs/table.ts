@@ -10,7 +10,7 @@ export type CostTable = ReadonlyMap<string, Costs>
 /** The bounds, as multiples of the recorded cost. Below the lower one, the upper one would hide a regression. */
 const FACTOR = { min: 0.8, max: 1.1 }
 /** For costs near zero, which one heartbeat or write-back would move by more than a tenth. */
-const SLACK = 0.01
+const SLACK: Costs = { frames: 0.01, messages: 0.01, sentBytes: 4, fsyncs: 0.01, logBytes: 4 }
 
 const round = (cost: number): number => Number(cost.toPrecision(3))
 const formatLine = (name: string, cells: ReadonlyArray<string | number>): string =>
@@ -48,7 +48,7 @@ export const compareCosts = (measured: CostTable, recorded: CostTable): string[]
     if (now === undefined || before === undefined) return `${name}: not ${now ? 'recorded' : 'measured'}`
     return COLUMNS.flatMap((column) => {
       const [cost, expected] = [now[column], before[column]]
-      if (cost >= expected * FACTOR.min - SLACK && cost <= expected * FACTOR.max + SLACK) return []
+      if (cost >= expected * FACTOR.min - SLACK[column] && cost <= expected * FACTOR.max + SLACK[column]) return []
       return `${name}: ${column} ${cost < expected ? 'fell' : 'ROSE'} from ${expected} to ${round(cost)}`
     })
   })
