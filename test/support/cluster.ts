@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { databaseBucket, partitionOf } from '../../src/core/placement/index.js'
 import type { PartitionReport } from '../../src/ports/index.js'
-import { eventually, freePorts, json, MAIN, NodeProcess, setKey } from '../process/processes.js'
+import { each, eventually, freePorts, json, MAIN, NodeProcess, setKey } from '../process/processes.js'
 import type { System } from './system.js'
 
 export interface GoKeyDb extends Required<System> {
@@ -25,7 +25,7 @@ export interface Layout {
 
 export const LAYOUT_DEFAULT: Layout = { nodes: 3, partitions: 4, placement: 'one-master', via: 'master' }
 
-/** Starts nodes on loopback, and waits until every partition has its preferred master. */
+/** Starts nodes on loopback, and waits until replicas and masters are placed. */
 export async function startGoKeyDb(directory: string, layout: Layout): Promise<GoKeyDb> {
   const { partitions, via, main = MAIN, flags = [] } = layout
   const port = await freePorts(2 * layout.nodes)
@@ -47,7 +47,7 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
       new NodeProcess([`-config=${config}`, `-node=${name}`, '--log-level=warn', ...flags], {}, undefined, [], main)
   )
   await Promise.all(nodes.map((node) => node.ready()))
-  const masters = await waitForMasters(`http://127.0.0.1:${port}`, partitions)
+  const masters = await waitForMasters(`http://127.0.0.1:${port}`, layout)
   const master = names.indexOf(masters[partitionOf(databaseBucket(1), partitions)] ?? '')
   const entryPort = port + ((master + Number(via === 'other')) % names.length)
   const base = `http://127.0.0.1:${entryPort}`
@@ -70,19 +70,30 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
 }
 
 /** @returns the name of each partition's master */
-async function waitForMasters(url: string, partitionCount: number): Promise<Array<string | undefined>> {
-  let reports: readonly PartitionReport[] = []
+async function waitForMasters(url: string, { nodes, partitions, placement }: Layout): Promise<string[]> {
+  // At first, the node that has bootstrapped the cluster is the preferred master of everything.
+  const shareMax = placement === 'automatic' ? Math.ceil(partitions / nodes) : partitions
+  let masters: string[] = []
   let key = 0
   const isSettled = async (): Promise<boolean> => {
     // Some builds move a master only while its partition gets writes.
-    const sets = await Promise.all(Array.from({ length: partitionCount }, () => setKey(url, `key-${key++}`, 'value')))
-    reports = ((await json(url, '/v1/partitions')) as { partitions: PartitionReport[] }).partitions
-    return (
-      sets.every(({ status }) => status === 200) &&
-      reports.length === partitionCount &&
-      reports.every(({ master, preferred }) => typeof master === 'string' && master === preferred)
+    await each(
+      Array.from({ length: partitions }, () => `key-${key++}`),
+      8,
+      async (name) => void (await setKey(url, name, 'value'))
     )
+    const reports = ((await json(url, '/v1/partitions')) as { partitions: PartitionReport[] }).partitions
+    masters = reports.map(({ master }) => master ?? '')
+    const placed = reports.filter(
+      ({ master = '', preferred, slaves }) =>
+        master === preferred &&
+        slaves.length >= Math.min(2, nodes - 1) &&
+        masters.filter((name) => name === master).length <= shareMax
+    )
+    if (placed.length < partitions) throw new Error(`${placed.length} of ${partitions} are; is the machine overloaded?`)
+    return true
   }
-  await eventually('every partition has its preferred master', isSettled, 120_000, 250)
-  return reports.map(({ master }) => master)
+  // A node that stalled while all were starting becomes a master only after up to a minute without stalls.
+  await eventually('all partitions are placed', isSettled, 300_000, 100 * nodes)
+  return masters
 }
