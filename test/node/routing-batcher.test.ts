@@ -60,8 +60,9 @@ suite('the routing batcher', ({ test }) => {
     expect.is(clients.finish(10).send(10), 10)
   })
 
-  test('does not wait if latency comes from distance', () => {
-    expect.is(new Clients(80, 80).send(1), 1)
+  test('does not wait longer if latency comes from distance', () => {
+    const clients = new Clients(80, 80)
+    expect.equal([clients.send(1), clients.send(0, RETURN_MS)], [0, 1])
   })
 
   test('does not delay a few clients, nor a large batch', () => {

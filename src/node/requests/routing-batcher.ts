@@ -39,7 +39,10 @@ export class RoutingBatcher<Request extends BatchedRequest> {
   #hasProgress = false
   #deadlineMs = Infinity
 
-  /** @param returnMsMax how long to wait for the clients of a finished batch, once requests have stopped arriving */
+  /**
+   * @param returnMsMax how long to wait for the clients of a finished batch. It also bounds the entire wait in a cluster
+   * without queueing
+   */
   constructor(returnMsMax: number) {
     this.#returnMsMax = returnMsMax
   }
@@ -55,8 +58,10 @@ export class RoutingBatcher<Request extends BatchedRequest> {
   }
 
   add(request: Request, nowMs: number): void {
-    if (this.#waiting.push(request) === 1)
-      this.#deadlineMs = nowMs + Math.min(BATCH_WAIT_MS_MAX, QUEUEING_FACTOR * this.#queueing.meanMs)
+    if (this.#waiting.push(request) === 1) {
+      const loadedMs = Math.min(BATCH_WAIT_MS_MAX, QUEUEING_FACTOR * this.#queueing.meanMs)
+      this.#deadlineMs = nowMs + Math.max(this.#returnMsMax, loadedMs)
+    }
     this.#concurrency = Math.max(this.#concurrency, this.#waiting.length + this.#batchSize - this.#finishedCount)
     this.#hasProgress = true
   }
