@@ -95,3 +95,5 @@ export const INTEGER_MAX = 2n ** 63n - 1n
 export const CLUSTER_VERSION_KNOWN = 2
 /** The cluster version from which logs may contain `Patch.overwrites`. */
 export const CLUSTER_VERSION_OVERWRITES = 2
+/** The cluster version from which origins may send batches (`Program.callLengths`). */
+export const CLUSTER_VERSION_BATCHES = 2

@@ -144,6 +144,7 @@ export class StoreRun {
     if (this.#has('locks')) this.#locks = runLocks(stage)
     if (this.#has('blocks')) this.#blockClients = new BlockClients(stage, this.#scans)
     if (this.#has('collections')) this.#collectionClients = new CollectionClients(stage, this.#report)
+    if (this.#collectionClients !== undefined) this.#watchers.push(this.#collectionClients.startWatcher(this.#broken))
     if (this.#has('queues'))
       this.#queueClients = new QueueClients(stage, isOrderly(this.#context.scenario), this.#report)
     const sample = (): void => {

@@ -137,7 +137,7 @@ export const program: fc.Arbitrary<Program> = record(
     block
   },
   'block'
-)
+).chain((plain) => constantFrom(plain, { ...plain, callLengths: [0, plain.steps.length] }))
 
 const programResult = record({ kind: constant('program'), revision, output: maybe(value), hasOffers: fc.boolean() })
 const patch = maybe(
@@ -149,12 +149,23 @@ const patch = maybe(
   )
 )
 
+const revisionOffsets = fc
+  .uniqueArray(fc.nat(127), { minLength: 1 })
+  .map((all) => Buffer.from(all.sort((a, b) => b - a)))
+
 export const effects: fc.Arbitrary<Effects> = record(
   {
     bucket: anyBucket,
     database,
     keys: few(
-      record({ key: anyKey, patch, typeTag: fc.nat(5), expiresAtMs: maybe(timeMs), keepsRevision: fc.boolean() })
+      record({
+        key: anyKey,
+        patch,
+        typeTag: fc.nat(5),
+        expiresAtMs: maybe(timeMs),
+        keepsRevision: fc.boolean(),
+        revisionOffsets: maybe(revisionOffsets)
+      })
     ),
     trees: few(record({ id: anyKey.map((id) => id.subarray(0, 10)), patch })),
     treeBytes: revision,

@@ -86,7 +86,16 @@ function originReplyPlain({ command, reply, scope }: Program['steps'][number]['a
   return { command: wordsPlain(command), ...Object.fromEntries(fields), ...repeated('expiries', expiries) }
 }
 
-export const programPlain = ({ steps, scripts, rights, received = [], block, ...numbers }: Program): Plain => ({
+export const programPlain = ({
+  steps,
+  scripts,
+  rights,
+  received = [],
+  block,
+  callLengths = [],
+  ...numbers
+}: Program): Plain => ({
+  ...repeated('callLengths', callLengths),
   ...given(numbers),
   ...repeated(
     'steps',
@@ -130,9 +139,14 @@ export const effectsPlain = ({ keys, trees, received, result, slot, ...numbers }
   ...numbers,
   ...repeated(
     'keys',
-    keys.map(({ key, patch, typeTag, expiresAtMs, keepsRevision }) => ({
+    keys.map(({ key, patch, typeTag, expiresAtMs, keepsRevision, revisionOffsets }) => ({
       ...patchPlain(key, patch),
-      ...given({ typeTag: typeTag || undefined, expiresAtMs, keepsRevision: keepsRevision || undefined })
+      ...given({
+        typeTag: typeTag || undefined,
+        expiresAtMs,
+        keepsRevision: keepsRevision || undefined,
+        revisionOffsets
+      })
     }))
   ),
   ...repeated(

@@ -140,7 +140,7 @@ export const programMutants: readonly Mutant[] = [
     id: 'program-leaves-no-tombstone',
     about: 'A key that a program deletes gets no tombstone.',
     file: 'src/core/kv/entry-changes.ts',
-    find: 'deletions.add(database, key, revision)\n      else',
+    find: 'deletions.add(database, key, keyRevision)\n      else',
     replace: 'deletions.add(database, key, 0)\n      else'
   },
   {

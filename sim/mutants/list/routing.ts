@@ -12,8 +12,8 @@ export const routingMutants: readonly Mutant[] = [
     about: 'A write that may be in a log is answered as "unchanged" when it times out.',
     breaks: 'a client is never told a wrong outcome',
     file: 'src/node/requests/gateway.ts',
-    find: "} else if (request.uncertain || request.stage !== 'idle') {",
-    replace: "} else if (request.uncertain && request.stage === 'done') {",
+    find: "} else if (uncertain || stage !== 'idle') {",
+    replace: "} else if (uncertain && stage === 'done') {",
     scenario: 'unknown-outcome',
     seedsMax: 20
   },
@@ -130,8 +130,8 @@ export const routingMutants: readonly Mutant[] = [
     about: 'A write that waits for a connection at its deadline is answered as "unchanged", although it is sent later.',
     breaks: 'linearizability',
     file: 'src/node/requests/gateway.ts',
-    find: "request.uncertain || request.stage !== 'idle'",
-    replace: "request.uncertain || (request.stage !== 'idle' && (request.stage === 'local' || request.wasSent))",
+    find: "uncertain || stage !== 'idle'",
+    replace: "uncertain || (stage !== 'idle' && (stage === 'local' || request.wasSent))",
     scenario: 'slow-dial',
     seedsMax: 20
   },

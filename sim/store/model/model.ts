@@ -30,8 +30,9 @@ import { evaluate } from './evaluate.js'
 import { Partition } from './partition.js'
 import type { Position } from './partition.js'
 import { CollectionRestoreModel } from './parts.js'
+import { splitCalls } from './batches.js'
 import { evaluateEffects, matchEffects } from './programs.js'
-import type { AppliedProgram } from './programs.js'
+import type { AppliedProgram, LoggedCall } from './programs.js'
 import { listed, Timelines, visible } from './timelines.js'
 import type { Item, Moment, Timeline } from './timelines.js'
 
@@ -300,9 +301,19 @@ export class Model {
   }
 
   #effects(partition: Partition, peer: string, effects: Effects, aheadMs: number): void {
-    const { bucket, database, result } = effects
-    if (!partition.holds(bucket)) return
+    if (!partition.holds(effects.bucket)) return
     if (this.#isOfBlock(effects)) return this.#blockEffects(partition, peer, effects, aheadMs)
+    const { calls, batchLength } = splitCalls(effects)
+    if (batchLength > 0)
+      this.#totals.addAll({
+        'batches: calls executed': calls.length,
+        'batches: calls skipped': batchLength - calls.length
+      })
+    for (const call of calls) this.#applyCall(partition, peer, effects, call)
+  }
+
+  #applyCall(partition: Partition, peer: string, { bucket, database }: Effects, logged: LoggedCall): void {
+    const { result } = logged
     const moment = this.#step(partition)
     const possible = this.#programCalls.filter(
       ({ request, ...call }) =>
@@ -314,7 +325,7 @@ export class Model {
     )
     const { revision, timeMs } = partition
     const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
-    const { output, calls, items, problem } = evaluateEffects(effects, possible, { find, revision, timeMs })
+    const { output, calls, items, problem } = evaluateEffects(logged, possible, { find, revision, timeMs })
     if (problem !== undefined)
       this.programProblems.push({
         ...moment,

@@ -25,8 +25,15 @@ export interface AppliedProgram extends Moment {
 type Find = (key: string) => Item | undefined
 type Written = Map<string, Content | undefined>
 
+/** A logged program, or one call of a batch. */
+export interface LoggedCall extends Pick<Effects, 'result'> {
+  /** Its effects on keys. @param written what the model has written for it */
+  takeKeys(written: Written): Effects['keys']
+}
+
 /** The first step of a program that is not a blocking command is this unknown command, which its reply quotes. */
 export const markOf = (name: string): string => `mark:${name}`
+export const markIn = (reply = ''): string | undefined => /^-ERR unknown command '(mark:.*)'/.exec(reply)?.[1]
 export const isMarked = (steps: readonly ProgramStep[]): boolean => steps.length > 1
 
 function contentOf(stored: Item | undefined): Content | undefined {
@@ -106,14 +113,14 @@ interface Before {
 
 /** @param possible the calls that the origin had sent to this bucket and database by then */
 export function evaluateEffects(
-  effects: Effects,
+  { result, takeKeys }: LoggedCall,
   possible: readonly ProgramCall[],
   before: Before
 ): { output: ProgramOutput; calls: ProgramCall[]; items: Map<string, Item | undefined>; problem: string | undefined } {
   const { find, timeMs } = before
-  const output = decodeProgramOutput(effects.result.output as Uint8Array)
+  const output = decodeProgramOutput(result.output as Uint8Array)
   const [first] = output.replies
-  const mark = /^-ERR unknown command '(mark:.*)'/.exec(first ?? '')?.[1]
+  const mark = markIn(first)
   // Without a reply, it has collected garbage, or is a blocking command that has found nothing.
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
@@ -124,13 +131,13 @@ export function evaluateEffects(
     first !== undefined && fitting.length === 0
       ? (tries.at(-1)?.problem?.() ?? `no client has sent what replies ${show(output.replies)}`)
       : undefined
-  const { items, problem: mismatch } = matchEffects(effects, written, before)
+  const { items, problem: mismatch } = matchEffects({ keys: takeKeys(written), result }, written, before)
   return { output, calls: fitting.map(({ call }) => call), items, problem: problem ?? mismatch }
 }
 
 /** The keys after the effects. `problem` says how they differ from what the model has `written`. */
 export function matchEffects(
-  { keys, result }: Effects,
+  { keys, result }: Pick<Effects, 'keys' | 'result'>,
   written: Written,
   { find, revision }: Before
 ): { items: Map<string, Item | undefined>; problem: string | undefined } {

@@ -14,6 +14,8 @@ import { LIST_KEYS, LISTED_KEYS, packScript, RAISE, SCRIPT } from '../model/scri
 import { bytesOf, textOf } from '../text.js'
 import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
+import { CheckedConnection } from './connection.js'
+import { StoreWatcher } from './watches.js'
 
 /** Keys that one program may combine. */
 interface Space {
@@ -89,6 +91,17 @@ export class CollectionClients extends Actor {
     this.keepSending(0.1, () => this.#watch(this.pick(this.#spaces)))
     this.keepSending(0.1, () => this.#overwrite())
     this.keepSending(0.01, () => this.#clear())
+    this.keepSending(0.06, () => this.withNode((node) => this.#sendBurst(node, this.pick(this.#spaces))))
+  }
+
+  /** Starts a client that watches all these keys. Before it connects, their partitions may be unwatched. */
+  startWatcher(broken: (text: string) => void): StoreWatcher {
+    const targets = this.#spaces.map(
+      (space) => ({ database: space.database, kind: 'prefix', key: bytesOf(keyOf(space, '')) }) as const
+    )
+    const watcher = new StoreWatcher(this.stage, 'collection watcher', broken, targets)
+    watcher.after(500_000, () => watcher.connect())
+    return watcher
   }
 
   get blocked(): ProgramCall[] {
@@ -365,6 +378,45 @@ export class CollectionClients extends Actor {
         isRead
       )
     }
+  }
+
+  /** So many connections write at once that their node batches them. Some close, or lose their permission. */
+  #sendBurst(node: VirtualNode, space: Space): void {
+    const { random } = this
+    const { timeoutMs } = this.options()
+    for (let left = random.between(12, 20); left > 0; left--) {
+      const steps = [stepOf(space, [[markOf(this.unique())]]), this.#burstStep(space)]
+      const requester = new CheckedConnection()
+      const fault = random.chance(1, 4) ? this.pick(['isClosed', 'isRevoked'] as const) : undefined
+      if (fault !== undefined) this.after(this.pick([1, 5000, 100_000]), () => (requester[fault] = true))
+      this.stage.clients.run(node, requestOf(space, steps, false), { timeoutMs, requester }, (call) => {
+        const violation = call.answer && requester.findViolation(call.answer)
+        if (violation !== undefined) this.#report('program', call.returnedUs, `${violation}: ${describeCall(call)}`)
+      })
+    }
+  }
+
+  /** Mostly on the same few keys, so that the changes of a batch are merged. */
+  #burstStep(space: Space): ProgramStep {
+    const [list, spare] = [keyOf(space, 'list'), keyOf(space, 'spare')]
+    const push = ['rpush', list, this.#element(list, 0)]
+    const commands = this.pick<() => Words[]>([
+      () => [push],
+      () => [push],
+      () => this.#adding('zset', space, 'zset', 1, 100),
+      () => this.#commands(space, false),
+      () => [['set', spare, this.unique()]],
+      () => [
+        this.pick([
+          ['del', spare],
+          ['persist', list],
+          ['pexpire', list, '86400000']
+        ])
+      ],
+      () => [push, ['llen', '{other}list']]
+    ])()
+    if (this.random.chance(7, 8)) return stepOf(space, commands, commands.length > 1)
+    return { ...stepOf(space, commands, true), checks: [{ kind: 'absent', key: bytesOf(spare) }] }
   }
 
   #produce(space: Space, count: number): void {

@@ -1,4 +1,5 @@
 /** Runs Redis commands, transactions and scripts on the keys of one bucket, and says what they have changed. */
+export { runBatch } from './batch.js'
 export { ProgramCounts, type Blocking, type Command, type Host, type Journal } from './commands/command.js'
 export { fitsArity } from './commands/command.js'
 export { double, formatDouble } from './commands/double.js'

@@ -3,6 +3,7 @@ import { partitionAt } from '../../core/cluster-map/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX } from '../../core/programs/index.js'
 import {
+  CLUSTER_VERSION_BATCHES,
   decodeProgramOutput,
   PROGRAM_SIZE_BYTES_MAX,
   programBytes,
@@ -12,8 +13,10 @@ import {
 import type { Program, ProgramStep, StoreResult } from '../../../protocols/kv/index.js'
 import { databaseProblem } from '../../ports/index.js'
 import type { ProgramAnswer, ProgramRequest, StoreOptions } from '../../ports/index.js'
+import type { CommandAnswer } from '../requests/client-request.js'
 import { failure, mapProblem } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
+import { isBatchable, ProgramBatcher } from './program-batcher.js'
 import { failureOf } from './transact.js'
 
 /** A partition is told that it may drop outputs once it keeps this many bytes of them for this node. */
@@ -38,12 +41,14 @@ export const ownProgram = (bucket: Bucket, database: number): Program => ({
 
 /** Carries out `StoreApi.run`: sends a program to its partition, as a read or as a write. */
 export class Programs {
+  readonly batcher: ProgramBatcher
   readonly #node: StoreContext
   /** For each partition, the programs whose outputs have arrived since it was last told. */
   readonly #unconfirmed = new Map<PartitionId, { readonly sequences: number[]; bytes: number }>()
 
   constructor(node: StoreContext) {
     this.#node = node
+    this.batcher = new ProgramBatcher(node, this.#decode)
   }
 
   /** @param ticket see `Program.ticket` */
@@ -61,9 +66,11 @@ export class Programs {
       replyBytesMax,
       ticket
     }
+    const isWrite = hasWrites(steps)
+    if (isWrite && this.#node.cluster.clusterVersion >= CLUSTER_VERSION_BATCHES && isBatchable(whole))
+      return this.batcher.add(whole, options, answer)
     const excess = sizeProblem(whole)
     if (excess !== undefined) return answer(failure(excess))
-    const isWrite = hasWrites(steps)
     if (isWrite || request.isOrdered !== true) return this.#sendShort(whole, isWrite, options, answer)
     // The read gets its place in the log. If its reply is too long for that, it is made right afterwards.
     this.#sendShort({ ...whole, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
@@ -102,13 +109,15 @@ export class Programs {
       bucket,
       { op: 'program', program },
       options,
-      (done) => {
-        if (done.kind === 'command' && done.result.kind === 'program')
-          this.#received(bucket, sequence, done.result.output?.length ?? 0)
-        answer(done.kind === 'failed' ? done : answerOf(done.result))
-      },
+      (done) => answer(this.#decode(program, sequence, done)),
       turn.nowMs
     )
+  }
+
+  readonly #decode = ({ bucket }: Program, sequence: number, done: CommandAnswer): ProgramAnswer => {
+    if (done.kind === 'command' && done.result.kind === 'program')
+      this.#received(bucket, sequence, done.result.output?.length ?? 0)
+    return done.kind === 'failed' ? done : answerOf(done.result)
   }
 
   /**
@@ -145,6 +154,14 @@ function answerOf(result: StoreResult): ProgramAnswer {
   if (result.kind !== 'program') return failureOf(result)
   if (result.output === undefined)
     return failure({ code: 'write_unknown', reason: 'it has run, but its reply is no longer kept' })
-  const { replies, messages, stop } = decodeProgramOutput(result.output)
-  return { kind: 'ran', revision: result.revision, hasOffers: result.hasOffers, replies, messages, stop }
+  const { replies, messages, stop, revisionOffsets } = decodeProgramOutput(result.output)
+  return {
+    kind: 'ran',
+    revision: result.revision,
+    hasOffers: result.hasOffers,
+    replies,
+    messages,
+    stop,
+    revisionOffsets
+  }
 }

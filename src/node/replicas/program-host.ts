@@ -1,9 +1,8 @@
-import { DecodeError, Prng } from '../../base/index.js'
+import { Prng } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import { ProgramCounts } from '../../core/programs/index.js'
 import type { Host } from '../../core/programs/index.js'
-import { DiskError } from '../../ports/index.js'
-import { UnknownTime } from './wave.js'
+import { isMissingInput } from './wave.js'
 
 /** What this node gives to the programs that it runs. */
 export function newProgramHost(
@@ -17,7 +16,7 @@ export function newProgramHost(
     ...parts,
     counts: new ProgramCounts(),
     onDefect(error) {
-      if (error instanceof DiskError || error instanceof DecodeError || error instanceof UnknownTime) throw error
+      if (isMissingInput(error)) throw error
       // Ever more rarely, because a client can repeat its command.
       if (Number.isInteger(Math.log2(++count)))
         log.error('a Redis command has met a bug, and was undone; please report this', {

@@ -4,6 +4,7 @@ import type { Bucket, Revision } from '../../base/index.js'
 import { placeOf, treeRecordKey, writeBucket } from '../../core/kv/index.js'
 import type { Counts, Repeatable, StoredValue } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
+import { countRevisions } from '../../../protocols/kv/index.js'
 import type { Effects, LoggedWrite, Patch } from '../../../protocols/kv/index.js'
 import { UnreadableRecord } from './stored-values.js'
 import { repeatableOf } from './write-needs.js'
@@ -59,12 +60,15 @@ function applicable(effects: Effects, machine: RecoveringMachine): Effects {
     }
   }
   if (!machine.owns(bucket)) return effects
-  const keys = effects.keys.filter(({ key, patch }) =>
-    fits(placeOf(machine.counts, bucket, database, key).record, patch)
-  )
-  const isRevised = keys.some(({ keepsRevision }) => !keepsRevision)
+  // A batch may replace a lost key, and then patch it.
+  const written = new Set<string>()
+  const keys = effects.keys.filter(({ key, patch }) => {
+    const { record, text } = placeOf(machine.counts, bucket, database, key)
+    if (!written.has(text) && fits(record, patch)) written.add(text)
+    return written.has(text)
+  })
   // Without a write that was left out, others may have succeeded that had failed.
-  const revision = toRevision(Math.max(effects.result.revision, machine.revision + Number(isRevised)))
+  const revision = toRevision(Math.max(effects.result.revision, machine.revision + countRevisions(keys)))
   return {
     ...effects,
     result: { ...effects.result, revision },

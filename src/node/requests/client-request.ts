@@ -10,7 +10,7 @@ import type {
   ReplicaTrace,
   StoreResult
 } from '../../../protocols/kv/index.js'
-import type { Failed, KvAnswer, Requester, StoreOptions } from '../../ports/index.js'
+import type { Failed, KvAnswer, ProgramAnswer, Requester, StoreOptions } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import { clientNumberOf } from '../replicas/idempotency-reserve.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
@@ -26,7 +26,14 @@ export type CommandAnswer = { readonly kind: 'command'; readonly result: StoreRe
 export type QueryAnswer<Kind extends Query['kind'] = Query['kind']> =
   | { readonly kind: 'query'; readonly result: QueryResult & { readonly kind: Kind }; readonly ageMsMax: number }
   | Failed
-export type GatewayAnswer = KvAnswer | CommandAnswer | QueryAnswer
+export type GatewayAnswer = KvAnswer | CommandAnswer | QueryAnswer | ProgramAnswer
+
+/** Requests with one bucket and timeout that are sent as one write (`DESIGN.md`, "Batched programs"). */
+export interface BatchedPrograms {
+  readonly members: readonly ClientRequest[]
+  /** Makes the write of the members that are not done. */
+  build(): LoggedWrite
+}
 
 /** What is asked: a `write`, a `query`, or else a plain get of `key`. */
 export type RequestContent = Pick<ClientRequest, 'key' | 'bucket' | 'write' | 'query' | 'consistency'>
@@ -64,7 +71,12 @@ export class ClientRequest implements PendingRead, PendingWrite {
    * partitions split and merge.
    */
   partition: PartitionId
-  readonly write: LoggedWrite | undefined
+  /** Only a batch's write changes, and only while it is idle. */
+  write: LoggedWrite | undefined
+  /** Set if this request sends the writes of others. */
+  programBatch: BatchedPrograms | undefined
+  /** Set while another request sends this one's write. That one's stage then decides the outcome of a failure. */
+  batchedIn: ClientRequest | undefined
   readonly query: Query | undefined
   isTimeLogged = false
   readonly consistency: Consistency

@@ -1,4 +1,4 @@
-import { PARTITION_COUNT_MAX } from '../../base/index.js'
+import { assert, PARTITION_COUNT_MAX } from '../../base/index.js'
 import type { Bucket, Generation, KvErrorDetail, PartitionId, PeerId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
@@ -9,11 +9,12 @@ import type {
   KvRequestMessage,
   KvResponseMessage,
   LoggedWrite,
+  Program,
   Query,
   WriteOperation
 } from '../../../protocols/kv/index.js'
 import { Budget, limitWithin, RESOURCES, sessionKeptMsOf, readableKey } from '../../ports/index.js'
-import type { AnswerCallback, Requester } from '../../ports/index.js'
+import type { AnswerCallback, ProgramAnswer, Requester } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { answers, ClientRequest, toAnswer } from './client-request.js'
@@ -21,6 +22,7 @@ import type {
   CommandAnswer,
   GatewayAnswer,
   QueryAnswer,
+  BatchedPrograms,
   RequestContent,
   RequestOptions,
   RequestOwner
@@ -260,6 +262,69 @@ export class Gateway implements RequestOwner {
     if (request.stage !== 'done') this.#finish(request, { kind: 'failed', detail })
   }
 
+  /**
+   * Admits a program like `command`, but does not route it before `release` or `sendBatch`.
+   * @returns undefined if it was rejected
+   */
+  hold(
+    program: Program,
+    options: RequestOptions,
+    callback: (result: CommandAnswer | ProgramAnswer) => void,
+    nowMs: number
+  ): ClientRequest | undefined {
+    const write = { op: 'program', program } as const
+    const content = {
+      key: NO_KEY,
+      bucket: program.bucket,
+      write,
+      query: undefined,
+      consistency: 'linearizable'
+    } as const
+    const request = this.#admit(content, options, callback, nowMs)
+    const unqueued = request && this.#idle.pop()
+    assert(unqueued === request, 'an admitted program is the last idle request')
+    return request
+  }
+
+  /** Routes a held request by itself, unless it has ended. No batch may have executed it, or still do so. */
+  release(request: ClientRequest): void {
+    request.lastReason = (request.batchedIn ?? request).lastReason
+    request.batchedIn = undefined
+    this.#dropIfLeft(request, false)
+    this.#idle.push(request)
+    this.#rerouted = true
+  }
+
+  /** Ends a held request with its part of a batch's result, unless it has ended. */
+  complete(request: ClientRequest, result: ProgramAnswer): void {
+    if (request.stage !== 'done') this.#finish(request, result)
+  }
+
+  /** Sends held requests as one write. `callback` has to `complete` or `release` each of them. */
+  sendBatch(batch: BatchedPrograms, callback: (result: CommandAnswer) => void, nowMs: number): void {
+    const { key, bucket, query, consistency, timeoutMs } = batch.members[0] as ClientRequest
+    const request = this.#admit(
+      { key, bucket, write: batch.build(), query, consistency },
+      { timeoutMs },
+      callback,
+      nowMs
+    )
+    if (request === undefined) return
+    request.programBatch = batch
+    for (const member of batch.members) member.batchedIn = request
+  }
+
+  /**
+   * Before each attempt: checks the members' permissions, and removes the writes of those that have ended.
+   * @returns false if none is left
+   */
+  #pruneBatch(request: ClientRequest, batch: BatchedPrograms): boolean {
+    const liveCount = batch.members.filter((member) => member.stage !== 'done' && !this.#hasLapsed(member)).length
+    if (liveCount === 0) this.#giveUp(request, 'all requests of the batch ended')
+    else if (liveCount < batch.members.length) request.write = batch.build()
+    return liveCount > 0
+  }
+
   /** @param tell is only called with a failure, or with the kind of answer that fits the request (`answers`) */
   #admit(
     content: RequestContent,
@@ -344,6 +409,7 @@ export class Gateway implements RequestOwner {
     this.#idle = []
     for (const request of idle) {
       if (request.stage !== 'idle' || this.#hasLapsed(request)) continue
+      if (request.programBatch !== undefined && !this.#pruneBatch(request, request.programBatch)) continue
       if (request.retryAtMs > nowMs || !this.#routed(request, nowMs)) this.#unrouted.add(request, nowMs)
     }
   }
@@ -353,6 +419,8 @@ export class Gateway implements RequestOwner {
    * @param hasFailed whether it has found no master, or an attempt has got no answer
    */
   #dropIfLeft(request: ClientRequest, hasFailed: boolean): void {
+    if (request.programBatch !== undefined && request.stage === 'idle')
+      for (const member of request.programBatch.members) this.#dropIfLeft(member, hasFailed)
     if (request.stage !== 'idle' || request.requester?.hasLeft?.() !== true) return
     const ageMs = this.#nowMs - (request.deadlineMs - request.timeoutMs)
     if (hasFailed || ageMs >= LEFT_AGE_MS_MAX) this.#giveUp(request, 'the client closed its connection')
@@ -363,7 +431,7 @@ export class Gateway implements RequestOwner {
     const detail = request.requester?.lapse?.()
     request.epoch = this.#node.cluster.epoch
     if (detail === undefined) return false
-    const mayHaveWritten = request.write !== undefined && request.uncertain
+    const mayHaveWritten = request.write !== undefined && (request.batchedIn ?? request).uncertain
     this.#finish(request, {
       kind: 'failed',
       detail: mayHaveWritten
@@ -701,12 +769,12 @@ export class Gateway implements RequestOwner {
   }
 
   #giveUp(request: ClientRequest, cause: string): void {
-    const { partition, lastReason: reason } = request
+    const { partition, lastReason: reason, stage, uncertain } = request.batchedIn ?? request
     if (request.write === undefined) {
       const detail: KvErrorDetail =
         request.stage === 'idle' ? this.#withoutQuorum(partition, reason) : { code: 'read_timeout', reason: cause }
       this.#finish(request, { kind: 'failed', detail })
-    } else if (request.uncertain || request.stage !== 'idle') {
+    } else if (uncertain || stage !== 'idle') {
       // The outcome is unknown even if the peer is still being dialled: the transport has queued the request, and may
       // send it later.
       this.#finish(request, {
@@ -736,8 +804,10 @@ export class Gateway implements RequestOwner {
     if (request.write !== undefined) this.#writes.close(request.sequence)
     this.#waiting--
     if (request.requester !== undefined) this.#shares.release(request.requester.client, 1)
-    if (answer.kind === 'failed') this.#failed++
-    else this.#answered++
+    if (request.programBatch === undefined) {
+      if (answer.kind === 'failed') this.#failed++
+      else this.#answered++
+    }
     request.answer(answer)
   }
 }

@@ -1,0 +1,52 @@
+/** Splits the effects of a batch, so that the model can check each call as a program of its own. */
+import { toRevision } from '../../../src/base/index.js'
+import { decodeProgramOutput, encodeProgramOutput, SKIPPED_CALL } from '../../../protocols/kv/index.js'
+import type { Effects, KeyEffect } from '../../../protocols/kv/index.js'
+import { textOf } from '../text.js'
+import { markIn } from './programs.js'
+import type { LoggedCall } from './programs.js'
+
+/** A program that is no batch has one call. The calls have to be evaluated in their order. */
+export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength: number } {
+  const { replies, revisionOffsets } = decodeProgramOutput(effects.result.output as Uint8Array)
+  if (revisionOffsets === undefined)
+    return { calls: [{ result: effects.result, takeKeys: () => effects.keys }], batchLength: 0 }
+  const starts = replies.flatMap((reply, at) => (markIn(reply) === undefined ? [] : [at]))
+  const pending = new Set(effects.keys.flatMap(splitEffect))
+  const offsets = [...revisionOffsets].filter((offset) => offset !== SKIPPED_CALL)
+  const calls = offsets.map((offset, at): LoggedCall => {
+    const output = encodeProgramOutput({
+      replies: replies.slice(starts[at], starts[at + 1]),
+      messages: [],
+      stop: undefined
+    })
+    return {
+      result: { ...effects.result, revision: toRevision(effects.result.revision - offset), output },
+      takeKeys(written) {
+        // The last call takes all that is left, so that no effect goes unchecked.
+        if (at === offsets.length - 1) return [...pending]
+        const seen = new Set<string>()
+        return [...pending].filter((effect) => {
+          const key = textOf(effect.key)
+          if (effect.offset !== offset || seen.has(key)) return false
+          seen.add(key)
+          // A call that only extends an expiry has the revision of the call before it.
+          const isOwn =
+            !effect.keepsRevision || (written.has(key) && written.get(key)?.expiresAtMs === effect.expiresAtMs)
+          return isOwn && pending.delete(effect)
+        })
+      }
+    }
+  })
+  return { calls, batchLength: revisionOffsets.length }
+}
+
+/** The log lacks the roots between merged changes. No client sees a root, so the first change gets the last one. */
+function splitEffect(effect: KeyEffect): Array<KeyEffect & { readonly offset: number }> {
+  const unchanged = { keptStart: Infinity, keptEnd: 0, bytes: new Uint8Array() }
+  return Array.from(effect.revisionOffsets ?? [0], (offset, at) => ({
+    ...effect,
+    offset,
+    patch: at === 0 ? effect.patch : unchanged
+  }))
+}

@@ -1,0 +1,40 @@
+import type { KvErrorDetail } from '../../../src/base/index.js'
+import { ownHolder, RESOURCES } from '../../../src/ports/index.js'
+import type { ProgramAnswer, Requester } from '../../../src/ports/index.js'
+
+const REVOKED: KvErrorDetail = { code: 'unauthorized', reason: 'the token is revoked' }
+
+/** The requester of one call. It checks that the node treats the call as its own, also within a batch. */
+export class CheckedConnection implements Requester {
+  readonly client = ownHolder()
+  isClosed = false
+  isRevoked = false
+  #wasPermitted = false
+  /** Whether the call was routed, and `hasLeft` has not been called since. */
+  #wasRouted = false
+  #violation: string | undefined
+
+  readonly lapse = (): KvErrorDetail | undefined => {
+    if (this.client.held[RESOURCES.routedRequests] !== 1) this.#violation ??= 'it is not counted in its quota'
+    if (this.#wasRouted) this.#violation ??= 'it was routed again without a check of its connection'
+    this.#wasRouted = true
+    this.#wasPermitted ||= !this.isRevoked
+    return this.isRevoked ? REVOKED : undefined
+  }
+
+  readonly hasLeft = (): boolean => {
+    this.#wasRouted = false
+    return this.isClosed
+  }
+
+  /** What is wrong with the result of a write without scripts, or with its routing. */
+  findViolation(result: ProgramAnswer): string | undefined {
+    if (result.kind === 'ran') return this.#wasPermitted ? this.#violation : 'it was executed without permission'
+    const text = JSON.stringify(result.detail)
+    const isForeign =
+      (!this.isRevoked && /revoked|rights ended/.test(text)) ||
+      (!this.isClosed && text.includes('closed its connection')) ||
+      text.includes('of the batch')
+    return isForeign ? "it has another client's error" : this.#violation
+  }
+}

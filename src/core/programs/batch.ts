@@ -1,0 +1,77 @@
+/** Runs the calls of several clients that their origin has batched into one program (`DESIGN.md`, "Batches"). */
+import { SKIPPED_CALL, wordsBytes } from '../../../protocols/kv/index.js'
+import type { ByteString, Program, ProgramOutput } from '../../../protocols/kv/index.js'
+import type { Host } from './commands/command.js'
+import { PROGRAM_SHARE, runProgram } from './run.js'
+import type { Conditions } from './run.js'
+import { ChangeMerger } from './storage/changes.js'
+import type { Changes, Keyspace } from './storage/keyspace.js'
+
+export interface BatchConditions {
+  readonly forCall: Conditions
+  /** The partition's newest revision. */
+  readonly revision: number
+  /** No further call runs once the changes and replies may take this many bytes. */
+  readonly bytesMax: number
+  /** Whether the log takes only calls that remove something and add nothing. */
+  readonly mustShrink: boolean
+  /** Whether an exception of the keyspace's source or moment concerns only the call that has caused it. */
+  readonly isCallError: (error: unknown) => boolean
+}
+
+/**
+ * Runs each call as a program of its own, and merges their changes. A call that does not complete is undone and
+ * skipped.
+ * @returns `disk-full` if nothing may be logged for lack of space
+ */
+export function runBatch(
+  batch: Program,
+  keys: Keyspace,
+  host: Host,
+  conditions: BatchConditions
+): { readonly output: ProgramOutput; readonly changes: Changes } | 'disk-full' {
+  const { bucket, database, protocol, scripts, callLengths = [] } = batch
+  const merger = new ChangeMerger()
+  const replies: ByteString[] = []
+  const workMax = keys.work.spent + PROGRAM_SHARE.work
+  let { revision } = conditions
+  let [end, replyBytes, diskFullStepCount] = [0, 0, 0]
+  const revisions = callLengths.map((length) => {
+    const steps = batch.steps.slice(end, (end += length))
+    if (length === 0 || merger.bytes + replyBytes >= conditions.bytesMax || keys.work.spent >= workMax) return undefined
+    keys.beginProgram(revision)
+    const result = runCall({ bucket, database, protocol, steps, scripts }, keys, host, conditions)
+    if (result === 'disk-full') diskFullStepCount += length
+    if (typeof result === 'string' || replyBytes + wordsBytes(result) > PROGRAM_SHARE.bytes) {
+      keys.undoProgram()
+      return undefined
+    }
+    replies.push(...result)
+    replyBytes += wordsBytes(result)
+    revision = keys.mergeChanges(merger)
+    return revision
+  })
+  if (replies.length === 0 && (conditions.mustShrink || diskFullStepCount === batch.steps.length)) return 'disk-full'
+  const revisionOffsets = Buffer.from(revisions.map((each) => (each === undefined ? SKIPPED_CALL : revision - each)))
+  return {
+    output: { replies, messages: [], stop: undefined, revisionOffsets },
+    changes: keys.takeMergedChanges(merger, revision)
+  }
+}
+
+/** @returns the replies, or why the call has to be undone */
+function runCall(
+  call: Program,
+  keys: Keyspace,
+  host: Host,
+  { forCall, mustShrink, isCallError }: BatchConditions
+): readonly ByteString[] | 'disk-full' | 'incomplete' {
+  try {
+    const output = runProgram(call, keys, host, forCall)
+    if (output === 'disk-full' || (mustShrink && !keys.hasOnlyRemoved)) return 'disk-full'
+    return output.stop === undefined && output.messages.length === 0 ? output.replies : 'incomplete'
+  } catch (error) {
+    if (isCallError(error)) return 'incomplete'
+    throw error
+  }
+}

@@ -1,0 +1,104 @@
+/** Turns the versions of records into the effects that a log has. */
+import {
+  GARBAGE_ID_BYTES,
+  PROGRAM_PART_OVERHEAD_BYTES,
+  STRING_TAG,
+  VALUE_TYPES
+} from '../../../../protocols/kv/index.js'
+import type { ByteString, Effects, KeyEffect, TreeEffect, ValueType } from '../../../../protocols/kv/index.js'
+import { bytesOf } from './byte-strings.js'
+import type { Content } from './content.js'
+
+/** A key that exists. It never changes. */
+export interface Entry {
+  readonly type: ValueType
+  readonly revision: number
+  /** In logged time, which may be ahead of the clocks (`Moment.aheadMs`). */
+  readonly expiresAtMs: number | undefined
+  /** A string's value, or a collection's root. */
+  readonly content: Content
+}
+
+interface Change<Value> {
+  readonly before: Value | undefined
+  after: Value | undefined
+}
+
+interface KeyChange extends Change<Entry> {
+  readonly key: ByteString
+  /** The revision of each call that is merged into this change. */
+  readonly revisions: number[]
+}
+
+export const keepsRevision = (before: Entry | undefined, after: Entry | undefined): boolean =>
+  after !== undefined && after.revision === before?.revision
+
+export const keyEffect = (
+  key: ByteString,
+  before: Entry | undefined,
+  after: Entry | undefined,
+  revisionOffsets?: Uint8Array
+): KeyEffect => ({
+  key: bytesOf(key),
+  patch: after?.content.patchFrom(before?.content),
+  typeTag: after === undefined ? STRING_TAG : VALUE_TYPES.indexOf(after.type),
+  expiresAtMs: after?.expiresAtMs,
+  keepsRevision: keepsRevision(before, after),
+  revisionOffsets
+})
+
+/** Replicas may differ in their garbage if one has lost a root, so its records are logged whole. */
+export const treeEffect = (id: ByteString, before: Content | undefined, after: Content | undefined): TreeEffect => ({
+  id: bytesOf(id),
+  patch: after?.patchFrom(id.length === GARBAGE_ID_BYTES ? undefined : before)
+})
+
+/** Whether the watch events of two successive changes differ only in their revisions. A string's event has its value. */
+const hasSameEvent = ({ before, after }: KeyChange, next: Entry | undefined): boolean =>
+  after !== undefined &&
+  after.type !== 'string' &&
+  after.type === next?.type &&
+  after.expiresAtMs === next.expiresAtMs &&
+  !keepsRevision(before, after) &&
+  !keepsRevision(after, next)
+
+/** Merges the changes of a batch's calls, so that a record is patched once (`../DESIGN.md`, "Batches"). */
+export class ChangeMerger {
+  /** An upper bound on the encoded size of the effects. */
+  bytes = 0
+  readonly #keys: KeyChange[] = []
+  readonly #lastByKey = new Map<ByteString, KeyChange>()
+  readonly #trees = new Map<ByteString, Change<Content>>()
+
+  addKey(key: ByteString, before: Entry | undefined, after: Entry | undefined, revision: number): void {
+    const last = this.#lastByKey.get(key)
+    this.bytes += 1 + (after?.content.length ?? 0)
+    if (last !== undefined && hasSameEvent(last, after)) {
+      this.bytes -= last.after?.content.length ?? 0
+      last.after = after
+      last.revisions.push(revision)
+      return
+    }
+    const change = { key, before, after, revisions: [revision] }
+    this.bytes += PROGRAM_PART_OVERHEAD_BYTES.effect + key.length
+    this.#keys.push(change)
+    this.#lastByKey.set(key, change)
+  }
+
+  readonly addTreeRecord = (id: ByteString, before: Content | undefined, after: Content | undefined): void => {
+    const last = this.#trees.get(id)
+    this.bytes += (after?.length ?? 0) + (last ? -(last.after?.length ?? 0) : PROGRAM_PART_OVERHEAD_BYTES.effect)
+    if (last === undefined) this.#trees.set(id, { before, after })
+    else last.after = after
+  }
+
+  /** @param revision the partition's newest after the batch */
+  buildEffects(revision: number): Pick<Effects, 'keys' | 'trees'> {
+    const keys = this.#keys.map(({ key, before, after, revisions }) =>
+      keyEffect(key, before, after, Buffer.from(revisions.map((each) => revision - each)))
+    )
+    const trees: TreeEffect[] = []
+    for (const [id, { before, after }] of this.#trees) if (before !== after) trees.push(treeEffect(id, before, after))
+    return { keys, trees }
+  }
+}

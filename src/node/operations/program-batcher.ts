@@ -1,0 +1,200 @@
+import { BUCKET_COUNT, outcomeByCode, toRevision } from '../../base/index.js'
+import { BATCH_CALL_COUNT_MAX, programBytes, SKIPPED_CALL } from '../../../protocols/kv/index.js'
+import type { Program, ProgramStep } from '../../../protocols/kv/index.js'
+import type { ProgramAnswer, StoreOptions } from '../../ports/index.js'
+import type { ClientRequest, CommandAnswer } from '../requests/client-request.js'
+import type { StoreContext } from './bucket-requests.js'
+
+/** With fewer concurrent calls, each is sent at once: waiting would cost more than a batch saves. */
+const CONCURRENCY_MIN = 8
+/** A larger call gains little from a batch. So a batch has at most 256 KiB. */
+const CALL_BYTES_MAX = 2048
+/** As in `CommitDelay`: some clients of the last round may never return. */
+const EXPECTED_SHARE = 0.9
+/** A round holds back the next one for at most this many times `commitDelayMsMax`, because it may be stuck. */
+const ROUND_DELAY_FACTOR = 5
+
+/** The calls that were sent since a queue was last flushed. */
+interface Round {
+  inFlightCount: number
+  peakCount: number
+}
+
+interface Call {
+  readonly program: Program
+  readonly request: ClientRequest
+}
+
+/** The calls with one bucket, database, protocol and timeout. */
+interface Queue {
+  readonly id: string
+  readonly calls: Call[]
+  round: Round
+  /** When the round last sent a call, or ended. */
+  activeMs: number
+  /** When the first of `calls` arrived. */
+  sinceMs: number
+  /** After a round has ended: its clients, and those that were waiting by then. */
+  expectedCount: number
+}
+
+/** Decodes the response to a logged program with this sequence number. */
+type Decode = (program: Program, sequence: number, response: CommandAnswer) => ProgramAnswer
+
+/** Whether a program that writes may be part of a batch, which has none of these fields for each call. */
+export const isBatchable = (program: Program): boolean =>
+  program.scripts.length === 0 &&
+  program.rights === undefined &&
+  program.ticket === undefined &&
+  program.replyBytesMax === undefined &&
+  programBytes(program) <= CALL_BYTES_MAX
+
+/** Batches the small writes of concurrent clients into one program (`DESIGN.md`, "Batching"). */
+export class ProgramBatcher {
+  /** When `flush` has to be called at the latest, or Infinity. */
+  nextDeadlineMs = Infinity
+  readonly #node: StoreContext
+  readonly #decode: Decode
+  readonly #queues = new Map<string, Queue>()
+  /** The queues that have calls or expect some. */
+  readonly #busy = new Set<Queue>()
+
+  constructor(node: StoreContext, decode: Decode) {
+    this.#node = node
+    this.#decode = decode
+  }
+
+  /** Logs a program that `isBatchable`. To be called before the turn's `flush`. */
+  add(program: Program, options: StoreOptions, callback: (result: ProgramAnswer) => void): void {
+    const { gateway, turn } = this.#node
+    const sequence = gateway.nextSequence
+    let onEnd: (() => void) | undefined
+    const request = gateway.hold(
+      program,
+      options,
+      (response) => {
+        onEnd?.()
+        callback(response.kind === 'ran' ? response : this.#decode(program, sequence, response))
+      },
+      turn.nowMs
+    )
+    if (request === undefined) return
+    const queue = this.#openQueue(program, options)
+    if (queue.calls.length === 0 && Math.max(queue.round.inFlightCount + 1, queue.expectedCount) < CONCURRENCY_MIN) {
+      const round = this.#beginCalls(queue, 1)
+      onEnd = () => this.#endCalls(queue, round, 1)
+      return gateway.release(request)
+    }
+    if (queue.calls.push({ program, request }) === 1) queue.sinceMs = turn.nowMs
+    this.#busy.add(queue)
+  }
+
+  /** Sends the batches that are due. To be called in every turn, before requests are routed. */
+  flush(nowMs: number): void {
+    this.nextDeadlineMs = Infinity
+    if (this.#busy.size === 0) return
+    for (const queue of this.#busy) {
+      const dueMs = this.#dueMs(queue)
+      if (nowMs < dueMs) {
+        this.nextDeadlineMs = Math.min(this.nextDeadlineMs, dueMs)
+        continue
+      }
+      this.#busy.delete(queue)
+      queue.round = { inFlightCount: 0, peakCount: 0 }
+      queue.expectedCount = 0
+      const calls = queue.calls.splice(0).filter(({ request }) => request.stage !== 'done')
+      if (calls.length === 0) this.#queues.delete(queue.id)
+      this.#beginCalls(queue, calls.length)
+      for (let at = 0; at < calls.length; at += BATCH_CALL_COUNT_MAX)
+        this.#send(queue, calls.slice(at, at + BATCH_CALL_COUNT_MAX))
+    }
+  }
+
+  #dueMs({ calls, round, activeMs, sinceMs, expectedCount }: Queue): number {
+    const delayMs = this.#node.options.tuning.commitDelayMsMax
+    const [first] = calls
+    const roundEndMs = activeMs + ROUND_DELAY_FACTOR * delayMs
+    if (first === undefined) return roundEndMs
+    if (calls.length >= BATCH_CALL_COUNT_MAX) return 0
+    // A short timeout must not be used up here.
+    const latestMs = sinceMs + first.request.timeoutMs / 8
+    if (round.inFlightCount > 0) return Math.min(latestMs, roundEndMs)
+    return calls.length >= EXPECTED_SHARE * expectedCount
+      ? 0
+      : Math.min(latestMs, Math.max(activeMs, sinceMs) + delayMs)
+  }
+
+  #openQueue({ bucket, database, protocol }: Program, { timeoutMs }: StoreOptions): Queue {
+    const id = `${database * BUCKET_COUNT + bucket} ${protocol} ${timeoutMs}`
+    let queue = this.#queues.get(id)
+    if (queue === undefined) {
+      queue = { id, calls: [], round: { inFlightCount: 0, peakCount: 0 }, activeMs: 0, sinceMs: 0, expectedCount: 0 }
+      this.#queues.set(id, queue)
+    }
+    return queue
+  }
+
+  #beginCalls(queue: Queue, count: number): Round {
+    const { round } = queue
+    round.inFlightCount += count
+    round.peakCount = Math.max(round.peakCount, round.inFlightCount)
+    queue.activeMs = this.#node.turn.nowMs
+    return round
+  }
+
+  #endCalls(queue: Queue, round: Round, count: number): void {
+    round.inFlightCount -= count
+    if (round !== queue.round || round.inFlightCount > 0) return
+    if (queue.calls.length === 0 && round.peakCount < CONCURRENCY_MIN) return void this.#queues.delete(queue.id)
+    queue.expectedCount = round.peakCount + queue.calls.length
+    queue.activeMs = this.#node.turn.nowMs
+    this.#busy.add(queue)
+    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, Math.max(queue.activeMs, this.#dueMs(queue)))
+  }
+
+  #send(queue: Queue, calls: readonly Call[]): void {
+    const { gateway, turn } = this.#node
+    const { round } = queue
+    const sequence = gateway.nextSequence
+    gateway.sendBatch(
+      { members: calls.map(({ request }) => request), build: () => ({ op: 'program', program: buildBatch(calls) }) },
+      (response) => {
+        this.#endCalls(queue, round, calls.length)
+        this.#distribute(calls, this.#decode((calls[0] as Call).program, sequence, response))
+      },
+      turn.nowMs
+    )
+  }
+
+  /** Gives each call its replies. One that has certainly not run is sent alone, and so gets its own error. */
+  #distribute(calls: readonly Call[], result: ProgramAnswer): void {
+    const { gateway } = this.#node
+    if (result.kind === 'failed') {
+      for (const { request } of calls)
+        if (outcomeByCode[result.detail.code] === 'unchanged') gateway.release(request)
+        else gateway.complete(request, result)
+      return
+    }
+    const { hasOffers, messages, revisionOffsets } = result
+    let end = 0
+    calls.forEach(({ program, request }, at) => {
+      const offset = revisionOffsets?.[at] ?? SKIPPED_CALL
+      if (offset === SKIPPED_CALL) return gateway.release(request)
+      const replies = result.replies.slice(end, (end += program.steps.length))
+      const revision = toRevision(Math.max(0, result.revision - offset))
+      gateway.complete(request, { kind: 'ran', revision, hasOffers, replies, messages, stop: undefined })
+    })
+  }
+}
+
+/** A call that has ended keeps its position without steps, so the output of any attempt fits `calls`. */
+function buildBatch(calls: readonly Call[]): Program {
+  const { bucket, database, protocol, scripts } = (calls[0] as Call).program
+  const steps: ProgramStep[] = []
+  const callLengths = calls.map(({ program, request }) => {
+    if (request.stage === 'done') return 0
+    steps.push(...program.steps)
+    return program.steps.length
+  })
+  return { bucket, database, protocol, steps, scripts, callLengths }
+}
