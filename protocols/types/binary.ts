@@ -160,7 +160,8 @@ export class Writer {
     this.#tag(field, WIRE_BYTES)
     this.varint(value.length)
     this.#reserve(value.length)
-    this.#length += this.#buffer.write(value, this.#length, 'latin1')
+    writeLatin1(this.#buffer, value, this.#length)
+    this.#length += value.length
     return this
   }
 
@@ -415,4 +416,13 @@ export function decodeUtf8(bytes: Uint8Array): string {
   } catch (cause) {
     throw new DecodeError('malformed UTF-8', { cause })
   }
+}
+
+/** Up to this length, a loop copies a string faster than a call into Node.js does. */
+const SHORT_STRING_BYTES = 48
+
+/** Copies a string with one character for each byte. `target` must have room for it. */
+export function writeLatin1(target: Buffer, text: string, offset: number): void {
+  if (text.length > SHORT_STRING_BYTES) target.write(text, offset, 'latin1')
+  else for (let at = 0; at < text.length; at++) target[offset + at] = text.charCodeAt(at)
 }

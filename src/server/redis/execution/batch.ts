@@ -95,15 +95,23 @@ export function runBatch(
     return store.transact({ database, checks: NONE, operations, onFailure: 'abort' }, (answer) => {
       end(transacted(operations, answer))
     })
-  const named = jobs.flatMap(({ actions }) => actions.flatMap(({ script }) => script ?? NONE))
-  const scripts = [...new Map(named.map(({ sum, text }) => [sum, { sum, text }])).values()]
+  const scripts = collectScripts(jobs)
   const steps = jobs.map((job) => stepOf(database, job))
   const hasMessages = jobs.some((job) => job.hasMessages === true)
-  store.run({ database, protocol, steps, scripts, rights: named[0]?.rights, isOrdered, hasMessages }, (answer) => {
+  store.run({ database, protocol, steps, scripts, rights: scripts[0]?.rights, isOrdered, hasMessages }, (answer) => {
     if (answer.kind === 'ran')
       for (const message of answer.messages) ((jobs[message.step] as Job).messages ??= []).push(message)
     end(ran(jobs.length, answer))
   })
+}
+
+/** The distinct scripts of these jobs. */
+function collectScripts(jobs: readonly Job[]): ReadonlyArray<NonNullable<Action['script']>> {
+  let scripts: Map<string, NonNullable<Action['script']>> | undefined
+  for (const { actions } of jobs)
+    for (const { script } of actions)
+      if (script !== undefined && scripts?.has(script.sum) !== true) (scripts ??= new Map()).set(script.sum, script)
+  return scripts === undefined ? NONE : [...scripts.values()]
 }
 
 /** Undefined unless all jobs are plain reads, or all are plain writes. A transaction costs less than a program. */

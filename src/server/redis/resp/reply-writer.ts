@@ -1,3 +1,4 @@
+import { keyText } from '../../../base/index.js'
 import { encodeReply, isList, OK } from '../../../core/programs/index.js'
 import type { Protocol } from '../../../core/programs/index.js'
 import { EncodedReply, TextReply } from './outgoing.js'
@@ -100,5 +101,4 @@ export class EncodedList {
 }
 
 /** One character for each byte. */
-export const latin1 = (bytes: Uint8Array): string =>
-  (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).toString('latin1')
+export const latin1 = keyText
