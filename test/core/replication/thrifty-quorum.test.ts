@@ -204,6 +204,13 @@ suite('entries that may lag', ({ test }) => {
     expect.equal([sentTo(bench, 3), sentTo(bench, 4)], [[], [1]])
   })
 
+  test('include those of a few dozen jobs', () => {
+    const bench = leading()
+    commit(bench, 30_000)
+    bench.pass(DELAY_MS)
+    expect.equal(sentTo(bench, 3), [])
+  })
+
   test('do not hold up a single entry that may not lag', () => {
     const bench = leading()
     commit(bench, 1, false)
@@ -216,7 +223,7 @@ suite('entries that may lag', ({ test }) => {
       commit(bench, 1, false)
     },
     'a large entry': (bench) => {
-      commit(bench, 20_000)
+      commit(bench, 65_536)
     },
     'a read at a follower': (bench) => {
       bench.step(3, readRequest(bench.group.term, 1))
