@@ -1,4 +1,5 @@
 import { BUCKET_COUNT, outcomeByCode, toRevision } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
 import { BATCH_CALL_COUNT_MAX, programBytes, SKIPPED_CALL } from '../../../protocols/kv/index.js'
 import type { Program, ProgramStep } from '../../../protocols/kv/index.js'
 import type { ProgramAnswer, StoreOptions } from '../../ports/index.js'
@@ -38,8 +39,8 @@ interface Queue {
   expectedCount: number
 }
 
-/** Decodes the response to a logged program with this sequence number. */
-type Decode = (program: Program, sequence: number, response: CommandAnswer) => ProgramAnswer
+/** Creates the decoder for the response to the gateway's next write. */
+type CreateDecoder = (bucket: Bucket) => (response: CommandAnswer) => ProgramAnswer
 
 /** Whether a program that writes may be part of a batch, which has none of these fields for each call. */
 export const isBatchable = (program: Program): boolean =>
@@ -54,27 +55,27 @@ export class ProgramBatcher {
   /** When `flush` has to be called at the latest, or Infinity. */
   nextDeadlineMs = Infinity
   readonly #node: StoreContext
-  readonly #decode: Decode
+  readonly #createDecoder: CreateDecoder
   readonly #queues = new Map<string, Queue>()
   /** The queues that have calls or expect some. */
   readonly #busy = new Set<Queue>()
 
-  constructor(node: StoreContext, decode: Decode) {
+  constructor(node: StoreContext, createDecoder: CreateDecoder) {
     this.#node = node
-    this.#decode = decode
+    this.#createDecoder = createDecoder
   }
 
   /** Logs a program that `isBatchable`. To be called before the turn's `flush`. */
   add(program: Program, options: StoreOptions, callback: (result: ProgramAnswer) => void): void {
     const { gateway, turn } = this.#node
-    const sequence = gateway.nextSequence
+    const decode = this.#createDecoder(program.bucket)
     let onEnd: (() => void) | undefined
     const request = gateway.hold(
       program,
       options,
       (response) => {
         onEnd?.()
-        callback(response.kind === 'ran' ? response : this.#decode(program, sequence, response))
+        callback(response.kind === 'ran' ? response : decode(response))
       },
       turn.nowMs
     )
@@ -155,12 +156,12 @@ export class ProgramBatcher {
   #send(queue: Queue, calls: readonly Call[]): void {
     const { gateway, turn } = this.#node
     const { round } = queue
-    const sequence = gateway.nextSequence
+    const decode = this.#createDecoder((calls[0] as Call).program.bucket)
     gateway.sendBatch(
       { members: calls.map(({ request }) => request), build: () => ({ op: 'program', program: buildBatch(calls) }) },
       (response) => {
         this.#endCalls(queue, round, calls.length)
-        this.#distribute(calls, this.#decode((calls[0] as Call).program, sequence, response))
+        this.#distribute(calls, decode(response))
       },
       turn.nowMs
     )

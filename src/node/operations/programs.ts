@@ -26,6 +26,11 @@ const OUTPUT_OVERHEAD_BYTES = 32
 /** The timeout of an `ownProgram`, in ms. */
 export const OWN_TIMEOUT_MS = 5000
 
+interface KeptOutput {
+  readonly sequence: number
+  readonly bytes: number
+}
+
 /** The bucket of a step's keys. One without keys can run anywhere. */
 export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>
   bucketOf(bytesOf(step?.tag ?? ''), database)
@@ -44,11 +49,11 @@ export class Programs {
   readonly batcher: ProgramBatcher
   readonly #node: StoreContext
   /** For each partition, the programs whose outputs have arrived since it was last told. */
-  readonly #unconfirmed = new Map<PartitionId, { readonly sequences: number[]; bytes: number }>()
+  readonly #unconfirmed = new Map<PartitionId, { readonly outputs: KeptOutput[]; bytes: number }>()
 
   constructor(node: StoreContext) {
     this.#node = node
-    this.batcher = new ProgramBatcher(node, this.#decode)
+    this.batcher = new ProgramBatcher(node, (bucket) => this.#createDecoder(bucket))
   }
 
   /** @param ticket see `Program.ticket` */
@@ -104,40 +109,42 @@ export class Programs {
       )
       return
     }
-    const sequence = gateway.nextSequence
-    gateway.command(
-      bucket,
-      { op: 'program', program },
-      options,
-      (done) => answer(this.#decode(program, sequence, done)),
-      turn.nowMs
-    )
+    const decode = this.#createDecoder(bucket)
+    gateway.command(bucket, { op: 'program', program }, options, (done) => answer(decode(done)), turn.nowMs)
   }
 
-  readonly #decode = ({ bucket }: Program, sequence: number, done: CommandAnswer): ProgramAnswer => {
-    if (done.kind === 'command' && done.result.kind === 'program')
-      this.#received(bucket, sequence, done.result.output?.length ?? 0)
-    return done.kind === 'failed' ? done : answerOf(done.result)
+  /** The decoder for the response to the gateway's next write. */
+  #createDecoder(bucket: Bucket): (response: CommandAnswer) => ProgramAnswer {
+    const { nextSequence: sequence, floor } = this.#node.gateway
+    return (done) => {
+      if (done.kind === 'command' && done.result.kind === 'program')
+        this.#received(bucket, { sequence, bytes: OUTPUT_OVERHEAD_BYTES + (done.result.output?.length ?? 0) }, floor)
+      return done.kind === 'failed' ? done : answerOf(done.result)
+    }
   }
 
   /**
    * A session drops outputs when this node's floor passes them. But one write that waits for another partition holds
    * that floor, and the last outputs would stay until the next write.
+   * @param loggedFloor the program was logged with at least this floor
    */
-  #received(bucket: Bucket, sequence: number, bytes: number): void {
+  #received(bucket: Bucket, output: KeptOutput, loggedFloor: number): void {
     const { cluster, gateway, turn } = this.#node
     if (cluster.map === undefined) return
     const { id } = partitionAt(cluster.map, bucket)
     let kept = this.#unconfirmed.get(id)
     if (kept === undefined) {
       if (this.#unconfirmed.size >= 2 * cluster.map.partitions.length) this.#unconfirmed.clear() // some were merged
-      this.#unconfirmed.set(id, (kept = { sequences: [], bytes: 0 }))
+      this.#unconfirmed.set(id, (kept = { outputs: [], bytes: 0 }))
     }
-    kept.sequences.push(sequence)
-    kept.bytes += OUTPUT_OVERHEAD_BYTES + bytes
+    while ((kept.outputs[0]?.sequence ?? Infinity) < loggedFloor)
+      kept.bytes -= (kept.outputs.shift() as KeptOutput).bytes
+    kept.outputs.push(output)
+    kept.bytes += output.bytes
     if (kept.bytes < UNCONFIRMED_BYTES_MAX) return
     this.#unconfirmed.delete(id)
-    const program = { ...ownProgram(bucket, 0), received: kept.sequences.filter((each) => each >= gateway.floor) }
+    const received = kept.outputs.map(({ sequence }) => sequence).filter((each) => each >= gateway.floor)
+    const program = { ...ownProgram(bucket, 0), received }
     gateway.command(bucket, { op: 'program', program }, { timeoutMs: OWN_TIMEOUT_MS }, () => {}, turn.nowMs)
   }
 }
