@@ -4,4 +4,7 @@ about: |-
   then each command has its own outcome, revision and watch event.
 partitions: 1
 store: {workloads: [collections], rate: 100/s}
-duration: 2s
+duration: 1s
+steps:
+  - {at: 200ms, lose-frames: {to: any running, channel: kv, for: 200ms}}
+  - {at: 700ms, crash: {node: master of 0, effects: 5, loses: tail, restart: 300ms}}

@@ -12,13 +12,15 @@ export interface LoggedEntry extends LogEntry {
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
 
-/** Whether an entry has a patch that cluster version 1 lacks. */
-export const hasOverwrites = ({ kind, payload }: LogEntry): boolean =>
+/** Whether an entry has an effect that cluster version 1 lacks. */
+export const needsVersion2 = ({ kind, payload }: LogEntry): boolean =>
   kind === 'commands' &&
   decodeCommandEntry(payload)
     .origins.flatMap(({ commands }) => commands)
     .flatMap(({ write }) => (write.op === 'effects' ? [...write.effects.keys, ...write.effects.trees] : []))
-    .some(({ patch }) => patch?.overwrites !== undefined)
+    .some(
+      (effect) => effect.patch?.overwrites !== undefined || ('key' in effect && effect.revisionOffsets !== undefined)
+    )
 
 /**
  * Every entry that any node has written to a partition's log. Nodes drop the heads of their logs, so entries are copied

@@ -13,7 +13,7 @@ import { TimeRules } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
 import { outcomeOf, StoreClients } from './clients.js'
 import type { ProgramCall } from './clients.js'
-import { hasOverwrites, Logs } from './logs.js'
+import { needsVersion2, Logs } from './logs.js'
 import { bucketFor, Model } from './model/model.js'
 import { show } from './text.js'
 import { Totals } from './totals.js'
@@ -182,7 +182,7 @@ export class StoreRun {
   /** A batch is passed to a disk. */
   submitted(atUs: number, operations: readonly DiskOperation[]): void {
     const entries = this.#logs.submitted(atUs, operations)
-    if (this.#has('upgrade') && entries.some(hasOverwrites)) this.#reportOldMember('the cluster logs a kind of patch')
+    if (this.#has('upgrade') && entries.some(needsVersion2)) this.#reportOldMember('the cluster logs a kind of effect')
   }
 
   nodeEnded(node: VirtualNode): void {

@@ -1,6 +1,7 @@
 import type { ProgramStep } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
 import { decodeReply, type Reply } from '../../src/core/programs/index.js'
+import type { NodeParts } from '../../src/node/assembly.js'
 import type { ProgramAnswer } from '../../src/ports/index.js'
 import { called } from './store-world.js'
 
@@ -20,3 +21,10 @@ export const run = async (world: World, at: string, ...words: string[]): Promise
       store.run({ database: 1, protocol: 2, steps: [stepOf(words)] }, OPTIONS, answer)
     })
   )
+
+export const partsOf = (world: World, name: string): NodeParts =>
+  (world.node(name).driver as unknown as { readonly parts: NodeParts }).parts
+export const queuesOf = (world: World, name: string): NodeParts['replicas']['queues'] =>
+  partsOf(world, name).replicas.queues
+export const masterOf = (world: World): string =>
+  world.running().find(({ name }) => [...queuesOf(world, name).all()].some(({ replica }) => replica.isMaster))!.name

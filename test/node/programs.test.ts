@@ -2,11 +2,10 @@ import type { World } from '../../sim/world/world.js'
 import { toRevision } from '../../src/base/index.js'
 import { ALL_BUCKETS, dataRange } from '../../src/core/disk-format/index.js'
 import { NO_ARRAY, type Reply } from '../../src/core/programs/index.js'
-import type { NodeParts } from '../../src/node/assembly.js'
 import { ownHolder } from '../../src/ports/index.js'
 import type { ProgramAnswer, StoreOptions } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { OPTIONS, replyOf, run, stepOf } from './program-world.js'
+import { masterOf, OPTIONS, partsOf, queuesOf, replyOf, run, stepOf } from './program-world.js'
 import { ask, grown, isReady, mapOn } from './scaling-world.js'
 import { called, transact } from './store-world.js'
 
@@ -33,11 +32,6 @@ async function pop(
   return blocked
 }
 
-const partsOf = (world: World, name: string): NodeParts =>
-  (world.node(name).driver as unknown as { readonly parts: NodeParts }).parts
-const queuesOf = (world: World, name: string): NodeParts['replicas']['queues'] => partsOf(world, name).replicas.queues
-const masterOf = (world: World): string =>
-  world.running().find(({ name }) => [...queuesOf(world, name).all()].some(({ replica }) => replica.isMaster))!.name
 const recordCounts = (world: World): number[] =>
   world.running().map(({ disk }) => [false, true].flatMap((side) => disk.entries(dataRange(ALL_BUCKETS, side))).length)
 const elements = (count: number, size: number): string[] =>

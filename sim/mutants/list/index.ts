@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.js'
 import { accessMutants } from './access.js'
 import { attendanceMutants } from './attendance.js'
+import { batchMutants } from './batches.js'
 import { blockMutants } from './blocks.js'
 import { commitMutants } from './commit.js'
 import { damageMutants } from './damage.js'
@@ -64,6 +65,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...blockMutants,
   ...programMutants,
   ...patchMutants,
+  ...batchMutants,
   ...pubSubMutants,
   ...determinismMutants
 ]

@@ -383,9 +383,12 @@ export class CollectionClients extends Actor {
   /** So many connections write at once that their node batches them. Some close, or lose their permission. */
   #sendBurst(node: VirtualNode, space: Space): void {
     const { random } = this
-    const { timeoutMs } = this.options()
+    // A short timeout ends while the batch is in flight.
+    const timeoutMs = random.chance(1, 4) ? 1 : this.options().timeoutMs
     for (let left = random.between(12, 20); left > 0; left--) {
       const steps = [stepOf(space, [[markOf(this.unique())]]), this.#burstStep(space)]
+      // In database 0 the call stops here, after it has changed something.
+      if (random.chance(1, 6)) steps.push(stepOf(space, [['llen', '{other}list']]))
       const requester = new CheckedConnection()
       const fault = random.chance(1, 4) ? this.pick(['isClosed', 'isRevoked'] as const) : undefined
       if (fault !== undefined) this.after(this.pick([1, 5000, 100_000]), () => (requester[fault] = true))
@@ -412,8 +415,7 @@ export class CollectionClients extends Actor {
           ['persist', list],
           ['pexpire', list, '86400000']
         ])
-      ],
-      () => [push, ['llen', '{other}list']]
+      ]
     ])()
     if (this.random.chance(7, 8)) return stepOf(space, commands, commands.length > 1)
     return { ...stepOf(space, commands, true), checks: [{ kind: 'absent', key: bytesOf(spare) }] }
