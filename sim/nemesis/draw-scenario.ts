@@ -409,6 +409,8 @@ function drawTuning(random: Prng): Scenario['tuning'] {
   return {
     ...drawn,
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,
+    // At this rate, even a few small records are encoded over several turns.
+    ...(drawn.appendEntriesMax === 2 ? {} : { writeBackBytesPerMs: 30 }),
     thriftyDelayMs: { 1: 0, 2: 10 }[drawn.appendEntriesMax] ?? heartbeatMs / 2,
     valueCacheBytes: { 1: 0, 2: 1500, 64: 4 * 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
     // With `inflightBytesMax` this low, even the simulator's small values make the regular stream to a node count as

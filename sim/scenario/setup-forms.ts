@@ -80,6 +80,7 @@ export const tuningFields: Fields<NodeTuning> = {
   logMemoryBytes: required('log-memory', bytes),
   logBytesMin: required('log-min', bytes),
   lazyFlushMs: required('lazy-flush', milliseconds(0, HOUR_MS)),
+  writeBackBytesPerMs: required('write-back-bytes-per-ms', count(1, 2 ** 30)),
   commitDelayMsMax: required('commit-delay-max', milliseconds(0, HOUR_MS)),
   thriftyDelayMs: required('thrifty-delay', milliseconds(0, HOUR_MS)),
   valueCacheBytes: required('value-cache', bytes),

@@ -177,9 +177,15 @@ const FIXED_TUNING = {
   /**
    * How long applied values may wait before they are written to the database, in ms. They are batched with the next
    * fsync of the log. With a higher value, keys that change often are written less often, and an idle node has fewer
-   * fsyncs; with a lower one, less of the log has to be applied again after a crash.
+   * fsyncs; with a lower one, less of the log has to be applied again after a crash. A busy replica waits up to five
+   * times as long (`src/node/replicas/WRITE-BACK.md`).
    */
   lazyFlushMs: 2000,
+  /**
+   * The lowest rate at which dirty records are encoded for the disk: some 45 small ones, or a tenth of the time. A
+   * higher value frees their memory sooner; a lower one delays each turn less.
+   */
+  writeBackBytesPerMs: 16 * 1024,
   /**
    * How long a write may be delayed so that more writes share its batch (group commit), in ms. Writes are only delayed
    * while many are in progress. A higher value allows more writes a second; a lower one means a lower latency if the

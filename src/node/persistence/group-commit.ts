@@ -154,8 +154,10 @@ export class GroupCommit {
 
   /** Like `put`, without copying the parts. See `PutOfParts`. */
   putParts(key: Uint8Array, parts: readonly Uint8Array[]): void {
-    const operation: DiskOperation =
-      parts.length === 1 ? { kind: 'put', key, value: parts[0] as Uint8Array } : new PutOfParts(key, parts)
+    this.add(parts.length === 1 ? { kind: 'put', key, value: parts[0] as Uint8Array } : new PutOfParts(key, parts))
+  }
+
+  add(operation: DiskOperation): void {
     this.#gathering.operations.push(operation)
     this.#gathering.bytes += valueSizeOf(operation)
   }

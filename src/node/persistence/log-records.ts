@@ -45,6 +45,10 @@ export function decodeLogRecord(key: Uint8Array, value: Uint8Array): LogEntry[] 
  */
 export const releasesEntries = (partition: PartitionId): boolean => partition !== SYSTEM_PARTITION
 
+/** About how many bytes these entries add to `LogRecords.bytes`. Under load, most entries have a record each. */
+export const logBytesOf = (entries: readonly LogEntry[]): number =>
+  entries.reduce((bytes, { payload }) => bytes + payload.length + RECORD_OVERHEAD_BYTES, 0)
+
 const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYTES
 
 /**

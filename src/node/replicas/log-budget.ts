@@ -52,6 +52,19 @@ export class LogBudget {
   }
 
   /**
+   * The most bytes of applied entries that one replica's stored state may lack. A busy partition may use what idle ones
+   * leave of `allUnstoredBytesMax`.
+   */
+  get unstoredBytesMax(): number {
+    return Math.min(this.#tuning.logBytesMax, this.allUnstoredBytesMax / 2)
+  }
+
+  /** The same for all replicas together: the half of the space that `spareBytes` leaves. */
+  get allUnstoredBytesMax(): number {
+    return Math.max(this.#tuning.logBytesMin, this.#sharedBytes / 2)
+  }
+
+  /**
    * How much all logs together can still grow, in bytes. A busy partition may use space that idle partitions do not
    * need.
    */

@@ -13,11 +13,6 @@ import type { SnapshotProgress } from './log-pace.js'
 const SNAPSHOT_LOG_FACTOR = 8
 /** Sending snapshots to slaves becomes urgent once the log exceeds this many times its share. */
 const URGENT_LOG_FACTOR = 2
-/**
- * A replica has to store its state once the changes that are applied but not stored yet exceed this fraction of the
- * log's share.
- */
-const UNSTORED_LOG_SHARE = 0.5
 
 /**
  * Decides how much of its log a replica keeps for slaves that were disconnected or are receiving a snapshot. Also
@@ -50,11 +45,6 @@ export class LogRetention {
   /** Whether a replica without a state, whose new entries all stay in memory, has to stop taking them. */
   get isFull(): boolean {
     return this.#records.bytes > SNAPSHOT_LOG_FACTOR * this.#budget.shareBytes && this.#budget.exceedsMemory
-  }
-
-  /** The state has to be stored once the applied changes that are only in the log exceed this many bytes. */
-  get unstoredBytesMax(): number {
-    return UNSTORED_LOG_SHARE * this.#budget.shareBytes
   }
 
   /** Writes were appended to the log. */

@@ -2,6 +2,7 @@ import type { LogIndex, PartitionId, Revision, Slice, Term } from '../../base/in
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import type { ReplicaStateRecord } from '../../core/disk-format/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
+import type { WriteBack } from './write-back.js'
 
 /** The log position that a replica's state has reached. */
 export interface AppliedPosition {
@@ -35,6 +36,9 @@ export interface Machine {
    * unsealed.
    */
   readonly sliceVersion: number
+  /** The distinct records that have changed since the last `store` or `freeze`, and the bytes of their memory. */
+  readonly dirtyCount: number
+  readonly dirtyBytes: number
   /**
    * Applies one committed entry. Every replica must come to the same result.
    * @returns false if the entry cannot be carried out on this node, usually because the node lacks the data. The
@@ -42,15 +46,16 @@ export interface Machine {
    * @throws {UndecodableEntry} before anything is changed
    */
   apply(entry: LogEntry): boolean
+  /** Whether changes that are applied but not stored have to be stored in this turn, by `store`. */
+  isStoreUrgent(): boolean
   /**
-   * Whether changes that are applied but not stored have to be stored in this turn.
-   * @param bytesMax how many bytes of keys and values may remain unstored. Overwritten values count too, because the
-   * log keeps them until the changes are stored.
+   * Like `store`, but the changes go into a disk batch only when the caller commits the result. It has to do that, or
+   * call `discard`, before the next `freeze` or `store`. Not allowed while `isStoreUrgent`.
    */
-  isStoreUrgent(bytesMax: number): boolean
+  freeze?(applied: AppliedPosition): WriteBack
   /** Puts all changes since the last call into the next disk batch, with the log position that they reached. */
   store(applied: AppliedPosition): void
-  /** Drops all changes that are not stored. To be called when the state is given up, replaced, or read again. */
+  /** Drops all changes that are not stored, frozen ones too, because the state is given up, replaced or read again. */
   discard(): void
   /**
    * To be called after `discard`: returns to the state that was stored last.

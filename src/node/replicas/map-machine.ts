@@ -29,6 +29,8 @@ export interface MapListener {
  * and partitions).
  */
 export class MapMachine implements Machine {
+  readonly dirtyCount = 0
+  readonly dirtyBytes = 0
   readonly partition: PartitionId = SYSTEM_PARTITION
   readonly slice = undefined
   readonly sliceVersion = 0

@@ -45,6 +45,7 @@ import { FreeSpaceReports } from './free-space-reports.js'
 import { forgetState, SplitAndMerge } from './split-and-merge.js'
 import type { ReplicaRegistry } from './split-and-merge.js'
 import type { SystemPartition } from './system-partition.js'
+import { WriteBackScheduler } from './write-back-scheduler.js'
 
 /** The epoch (version number) of a cluster's first map. */
 const FOUNDING_EPOCH = 1
@@ -134,13 +135,15 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.queues = new RequestQueues(owner, commit, node.memory, tuning)
     this.#schedule = new ReplicaSchedule(this, events, tuning, random)
     this.#freeSpaceReports = new FreeSpaceReports(commit, log)
+    const budget = new LogBudget(tuning, this)
     this.#replicaParts = {
       replicas: this,
       node,
       events,
       liveness: this.#schedule.liveness,
       windows: this.windows,
-      budget: new LogBudget(tuning, this),
+      budget,
+      writeBacks: new WriteBackScheduler(tuning, budget, disk.batchBytesMax),
       pace: new ApplyPace(commit, overlay, this),
       commit,
       log,
@@ -602,10 +605,11 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
 
   apply(): void {
     this.#schedule.apply()
+    this.#replicaParts.writeBacks.step(this.#nowMs)
   }
 
   get nextDeadlineMs(): number {
-    return this.#schedule.nextDeadlineMs
+    return Math.min(this.#schedule.nextDeadlineMs, this.#replicaParts.writeBacks.nextDeadlineMs)
   }
 
   /**

@@ -24,7 +24,7 @@ import type { ApplyPace } from './apply-pace.js'
 import type { LogBudget } from './log-budget.js'
 import type { SnapshotProgress } from './log-pace.js'
 import { LogRetention } from './log-retention.js'
-import { releasesEntries, type LogRecords, type LogRecordSpan } from '../persistence/log-records.js'
+import { logBytesOf, releasesEntries, type LogRecords, type LogRecordSpan } from '../persistence/log-records.js'
 import type { AppliedPosition, Machine } from './machine.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 import { UndecodableEntry } from './undecodable-entry.js'
@@ -33,6 +33,8 @@ import type { ReplicaListener } from './replica-listener.js'
 import { ReplicaWarnings } from './replica-warnings.js'
 import { UnreadableRecord } from './stored-values.js'
 import { UnstoredState } from './unstored-state.js'
+import type { WriteBack } from './write-back.js'
+import type { WriteBackScheduler } from './write-back-scheduler.js'
 
 /** The set of all replicas of the node. `ReplicaSet` implements this interface. */
 export interface ReplicaOwner {
@@ -65,6 +67,7 @@ export interface ReplicaParts {
   readonly windows: SendWindows
   readonly budget: LogBudget
   readonly pace: ApplyPace
+  readonly writeBacks: WriteBackScheduler
   readonly commit: GroupCommit
   readonly log: Logger
   readonly random: Prng
@@ -123,6 +126,8 @@ export class Replica {
   /** Effects that have been through `#persistAndSend`, but whose committed entries are not applied yet. */
   #unapplied: GroupEffects | undefined
   readonly #unstored: UnstoredState
+  /** The write-back in progress. `#unstored` has only the entries after its index. */
+  #frozen: { readonly writeBack: WriteBack; readonly index: LogIndex; readonly storedBytes: number } | undefined
   /** The disk batch that contains the newest stored state. */
   #stateBatch: BatchNumber
   #nowMs: number
@@ -257,7 +262,9 @@ export class Replica {
     this.#nowMs = nowMs
     if (this.#failure !== undefined) return
     this.#touch().tick(nowMs)
-    if (nowMs >= this.#unstored.dueMs) this.store()
+    // A disk that is short of space needs the deletions soon.
+    if (nowMs >= this.#unstored.dueMs && (this.#parts.commit.freeSpace !== 'ample' || !this.#unstored.postpone(nowMs)))
+      this.beginWriteBack()
     if (nowMs >= this.#rereadAtMs) this.#reread()
   }
 
@@ -402,7 +409,7 @@ export class Replica {
 
   /** Called when the old state is given up: to make room for a snapshot, or because the snapshot is complete. */
   forgetState(): void {
-    this.#unstored.forget()
+    this.#forgetUnstored()
     this.#rereadAtMs = Infinity
     this.#repair = undefined
     this.#heldIndex = undefined
@@ -451,6 +458,7 @@ export class Replica {
     this.#damaged = this.damagedBoot = undefined
     if (this.#failure !== undefined) return
     this.#failure = reason
+    this.#forgetUnstored()
     this.#group.stop()
     this.#listener.stopped(reason)
   }
@@ -487,7 +495,7 @@ export class Replica {
 
   #end(reason: string): void {
     this.#failure = reason
-    this.#unstored.forget()
+    this.#forgetUnstored()
     this.machine.discard()
     this.#group.stop()
     this.#listener.retired()
@@ -582,6 +590,7 @@ export class Replica {
       else this.#listener.readRefused(id) // an entry that was just applied has invalidated the state
     }
     for (const id of effects.readsRefused) this.#listener.readRefused(id)
+    if (effects.snapshotsWanted.length > 0) this.#unstored.expedite()
     for (const to of effects.snapshotsWanted) this.#parts.events.snapshotWanted(this.partition, to)
     this.#warnings.anomaly(effects.anomalies.at(0), this.#nowMs)
   }
@@ -599,8 +608,48 @@ export class Replica {
       if (entry.kind === 'slice') this.store()
     }
     if (this.#unstored.isEmpty) return
-    if (this.machine.isStoreUrgent(this.#retention.unstoredBytesMax)) this.store()
-    else this.#unstored.defer(this.#nowMs)
+    if (this.machine.isStoreUrgent()) return this.store()
+    this.#unstored.defer(this.#nowMs)
+    this.#parts.writeBacks.applied(this, logBytesOf(committed))
+  }
+
+  /** Like `store`, but many changes are only frozen now, and go into a batch some turns later. */
+  beginWriteBack(): void {
+    const { machine } = this
+    if (machine.freeze === undefined || machine.isStoreUrgent()) return this.store()
+    const upTo = this.#takeUnstored()
+    if (upTo === undefined) return
+    const writeBack = machine.freeze(this.#withLog(upTo))
+    this.#frozen = { writeBack, index: upTo.index, storedBytes: machine.storedBytes }
+    this.#parts.writeBacks.enqueue(this)
+  }
+
+  /** See `DirtyReplica.continueWriteBack`. */
+  continueWriteBack(bytesMax: number): number {
+    if (this.#frozen === undefined) return 0
+    const { writeBack, index, storedBytes } = this.#frozen
+    const bytes = writeBack.encode(bytesMax)
+    if (!writeBack.isEncoded) return bytes
+    this.#frozen = undefined
+    writeBack.commit()
+    this.#noteStored(index, storedBytes)
+    return bytes
+  }
+
+  /**
+   * Commits the write-back in progress, because states have to reach the disk in their order.
+   * @returns the position of the last later change, which the caller has to store; undefined if there is none
+   */
+  #takeUnstored(): AppliedPosition | undefined {
+    this.continueWriteBack(Infinity)
+    this.#parts.writeBacks.forget(this)
+    return this.#failure === undefined ? this.#unstored.take() : undefined
+  }
+
+  #forgetUnstored(): void {
+    this.#unstored.forget()
+    this.#frozen = undefined
+    this.#parts.writeBacks.forget(this)
   }
 
   /**
@@ -608,7 +657,7 @@ export class Replica {
    * stored state.
    */
   store(): void {
-    const upTo = this.#failure === undefined ? this.#unstored.take() : undefined
+    const upTo = this.#takeUnstored()
     if (upTo !== undefined) this.#storeState(upTo)
   }
 
@@ -616,7 +665,7 @@ export class Replica {
   storeAll(): void {
     if (this.#failure !== undefined) return // the group's applied index may be ahead of the state
     const { appliedIndex: index } = this.#group
-    this.#unstored.forget()
+    this.#takeUnstored()
     this.#storeState({ index, term: this.#group.termAt(index) ?? toTerm(0) })
   }
 
@@ -632,12 +681,21 @@ export class Replica {
   }
 
   #storeState(applied: AppliedPosition): void {
+    this.machine.store(this.#withLog(applied))
+    this.#noteStored(applied.index, this.machine.storedBytes)
+  }
+
+  #withLog(applied: AppliedPosition): AppliedPosition {
     const { lastIndex } = this.#group
-    this.machine.store({ ...applied, log: { lastIndex, configuration: this.#group.configurationAt(applied.index) } })
+    return { ...applied, log: { lastIndex, configuration: this.#group.configurationAt(applied.index) } }
+  }
+
+  /** The next disk batch has the state at this index. */
+  #noteStored(index: LogIndex, storedBytes: number): void {
     this.#stateBatch = this.#parts.commit.gathering
-    const hasShrunk = this.#unstored.hasShrunk(this.machine.storedBytes)
+    const hasShrunk = this.#unstored.hasShrunk(storedBytes)
     this.#parts.commit.afterNextFlush(() => {
-      this.#durableApplied = applied.index
+      this.#durableApplied = index
       // Only now, because snapshots are read from the disk.
       if (this.#failure === undefined && hasShrunk) this.#touch().stateShrank(this.#nowMs)
       if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
@@ -701,7 +759,7 @@ export class Replica {
 
   #discardState(): void {
     this.#unapplied = undefined
-    this.#unstored.forget()
+    this.#forgetUnstored()
     this.machine.discard()
     this.#touch().discardState(this.#nowMs)
     this.#rereadAtMs = this.#nowMs + REREAD_EVERY_MS
@@ -776,6 +834,7 @@ export class Replica {
    */
   dropLogRecord(first: LogIndex): void {
     this.#droppedIndex = toLogIndex(Math.max(this.#droppedIndex, this.#records.lastOf(first) ?? 0))
+    this.#unstored.expedite()
     if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
   }
 
