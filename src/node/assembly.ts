@@ -42,6 +42,7 @@ import { OtherClusters } from './peers/other-clusters.js'
 import { PeerManager } from './peers/peer-manager.js'
 import { Routes } from './peers/routes.js'
 import { BucketSides } from './persistence/bucket-sides.js'
+import { DatabaseFilters } from './persistence/database-filters.js'
 import { GroupCommit } from './persistence/group-commit.js'
 import { RangeReader } from './persistence/range-reader.js'
 import { PubSub } from './pubsub/pubsub.js'
@@ -86,6 +87,7 @@ export class NodeParts implements StoreContext {
   readonly meter: RequestMeter
   readonly answers: DeferredAnswers
   readonly time: ClusterTime
+  readonly filters: DatabaseFilters
   readonly overlay: ValueOverlay
   readonly commit: GroupCommit
   readonly outbox: Outbox
@@ -166,7 +168,8 @@ export class NodeParts implements StoreContext {
     this.answers = new DeferredAnswers(this.meter)
     this.time = new ClusterTime(ports.wallClock, ports.log, options)
     const listingCache = new ListingCache(tuning.valueCacheBytes / 2)
-    this.overlay = new ValueOverlay(tuning.valueCacheBytes, listingCache, journal)
+    this.filters = new DatabaseFilters(this, tuning.valueCacheBytes / 8)
+    this.overlay = new ValueOverlay(tuning.valueCacheBytes, listingCache, journal, this.filters)
     this.commit = new GroupCommit(
       ports.disk,
       ports.effects,

@@ -202,7 +202,8 @@ const FIXED_TUNING = {
   /**
    * Bytes of memory for the most recently used values of all partitions, enough for some 75,000 values of 100 bytes (0
    * disables the cache). With a higher value, more reads need no database access; a lower one takes less memory. The
-   * keys that scans have read take up to half as much again, and the sizes of written values a quarter.
+   * keys that scans have read take up to half as much again, the sizes of written values a quarter, and the Bloom
+   * filters of databases an eighth.
    */
   valueCacheBytes: 24 * 1024 * 1024,
   /**

@@ -20,6 +20,7 @@ export type { UnflushedWrite } from './unflushed-write.js'
 export {
   EXPIRY_ORDER_END,
   expiryRecordKey,
+  databaseOfText,
   generationRange,
   idempotencyRecordKey,
   isExpiryRecord,
@@ -51,3 +52,4 @@ export {
   type ValueReader
 } from './types.js'
 export { transactionBucket, writeBucket } from './write-bucket.js'
+export { KeyFilter } from './key-filter.js'

@@ -2,9 +2,9 @@ import { BUCKET_COUNT, textHash } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 
 /**
- * A Bloom filter of all records that were written to some buckets since these were empty. It spares an import the
- * read of LevelDB for each new key. A key's four bits share a word, so a lookup is one access to memory. With ten bits
- * for each key it is wrong about 3 % of the absent ones, which are then read. A full filter only stops helping.
+ * A Bloom filter of the records of some buckets, which spares the read of LevelDB for an absent key. A key's four bits
+ * share a word, so a lookup is one access to memory. With ten bits for each key it is wrong about 3 % of the absent
+ * ones, which are then read. A full filter only stops helping.
  */
 export class KeyFilter {
   readonly #words: Int32Array
@@ -14,17 +14,23 @@ export class KeyFilter {
     this.#words = new Int32Array(Math.ceil(sizeBytes / Int32Array.BYTES_PER_ELEMENT))
   }
 
-  /** The bucket has no key now, and each later write to it will be added. */
+  /** All present keys of the bucket have been inserted, and each later write to it will be added. */
   cover(bucket: Bucket): void {
     this.#isCovered[bucket] = 1
   }
 
   /** @param text `recordText` of the record */
   add(bucket: Bucket, text: string): void {
-    if (this.#isCovered[bucket] === 0) return
+    if (this.#isCovered[bucket] === 1) this.insert(text)
+  }
+
+  /** Adds a record even if its bucket is not covered yet. @returns whether that has changed the filter */
+  insert(text: string): boolean {
     const hash = textHash(text)
     const at = hash % this.#words.length
-    this.#words[at] = (this.#words[at] as number) | bitsOf(hash)
+    const before = this.#words[at] as number
+    this.#words[at] = before | bitsOf(hash)
+    return this.#words[at] !== before
   }
 
   /** True only if the bucket is covered, and this record was never added. */

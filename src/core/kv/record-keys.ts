@@ -175,3 +175,9 @@ export const isExpiryText = (text: string): boolean =>
 /** `isValueRecord` for a `recordText`. */
 export const isValueText = (text: string): boolean =>
   text.charCodeAt(0) !== ESCAPE || text.charCodeAt(4) <= KIND.database
+
+/** The database of a client's key, from its `recordText`. 0 for all other records too. */
+export const databaseOfText = (text: string): number =>
+  text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.database
+    ? (text.charCodeAt(5) << 8) | text.charCodeAt(6)
+    : 0

@@ -17,6 +17,7 @@ import type { NamedClient } from '../../../protocols/cluster/index.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { BootState } from '../persistence/boot.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
+import type { DatabaseFilters } from '../persistence/database-filters.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { RangeReader } from '../persistence/range-reader.js'
 import type { ClusterView } from './cluster-view.js'
@@ -66,6 +67,7 @@ export interface NodeContext extends Pick<
   readonly time: TimeEstimate
   readonly commit: GroupCommit
   readonly overlay: ValueOverlay
+  readonly filters: DatabaseFilters
   readonly sides: BucketSides
   readonly ranges: RangeReader
   readonly outbox: Outbox

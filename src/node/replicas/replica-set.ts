@@ -126,7 +126,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     options: ReplicaSetOptions,
     random: Prng
   ) {
-    const { commit, disk, events, sides, overlay, log } = node
+    const { commit, disk, events, sides, overlay, filters, log } = node
     const { tuning } = options
     const buckets = this.#owners
     this.#node = node
@@ -157,7 +157,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const changing = { replicas: this, buckets, retired: this.retired, events, commit, log }
     this.#splitAndMerge = new SplitAndMerge(changing)
     this.recoveredGroups = new RecoveredGroups(changing)
-    this.#machineParts = { commit, disk, sides, overlay, results: owner, neighbours: this.#splitAndMerge }
+    this.#machineParts = { commit, disk, sides, overlay, filters, results: owner, neighbours: this.#splitAndMerge }
   }
 
   touched(replica: ScheduledReplica): void {

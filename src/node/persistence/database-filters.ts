@@ -1,0 +1,155 @@
+import type { Bucket } from '../../base/index.js'
+import { databaseOfText, generationRange, KeyFilter, recordText } from '../../core/kv/index.js'
+import type { AppliedBlock, Counts, KvWrite, OverlayObserver, RecordRange } from '../../core/kv/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { FrozenState, RangeReader } from './range-reader.js'
+
+/** A filter that has reached its capacity takes about 1 % of the absent keys for present. */
+const BYTES_PER_KEY = 2
+/** A new filter has capacity for this many times the keys of its database; at least half as many if memory is short. */
+const CAPACITY_FACTOR = 4
+/** The least capacity, in keys, unless fewer than `FILTER_COUNT_MIN` such filters would fit. */
+const CAPACITY_MIN = 16_384
+const FILTER_COUNT_MIN = 4
+/**
+ * A filter is built after one read of an absent key for this much of its capacity. So a scan costs about as much as the
+ * reads before it, even if it fails again and again.
+ */
+const CAPACITY_PER_MISS = 16
+const PAGE = { countMax: 512, bytesMax: 512 * 1024, reverse: false, headsSuffice: true }
+
+interface Filter {
+  readonly database: number
+  readonly bucket: Bucket
+  /** The beginning of each `recordText` in the generation that the filter is for. */
+  readonly prefix: string
+  readonly keys: KeyFilter
+  readonly capacity: number
+  addedCount: number
+}
+
+/** A database, and the counts of its partition. */
+interface Candidate {
+  readonly database: number
+  readonly bucket: Bucket
+  readonly counts: Counts
+}
+
+/**
+ * Bloom filters of the keys of numbered databases, which spare the disk read for an absent key (`DESIGN.md`, "Absent
+ * keys"). Database 0 has none, so plain sets and gets do not pay for them.
+ */
+export class DatabaseFilters implements OverlayObserver {
+  readonly #node: { readonly ranges: Pick<RangeReader, 'freeze' | 'read'> }
+  /** The capacity of all filters together. */
+  readonly #capacityMax: number
+  /** By database, oldest first. */
+  readonly #filters = new Map<number, Filter>()
+  /** For each database, the reads of absent keys that had no filter, since its last scan began. */
+  readonly #missCounts = new Map<number, number>()
+  #candidate: Candidate | undefined
+  #isScanning = false
+
+  /** @param sizeBytesMax the memory for the bits of all filters; 0 disables them */
+  constructor(node: { readonly ranges: Pick<RangeReader, 'freeze' | 'read'> }, sizeBytesMax: number) {
+    this.#node = node
+    this.#capacityMax = Math.floor(sizeBytesMax / BYTES_PER_KEY)
+  }
+
+  /** True only if there is certainly no such record. @param text `recordText` of the record */
+  lacks(bucket: Bucket, text: string): boolean {
+    return this.#filterOf(text)?.keys.lacks(bucket, text) === true
+  }
+
+  #filterOf(text: string): Filter | undefined {
+    const filter = this.#filters.size === 0 ? undefined : this.#filters.get(databaseOfText(text))
+    return filter !== undefined && text.startsWith(filter.prefix) ? filter : undefined
+  }
+
+  /** To be called when a disk read has found no record. @param counts those of the bucket's partition */
+  countMiss(bucket: Bucket, text: string, counts: Counts): void {
+    const database = databaseOfText(text)
+    if (database === 0 || this.#filterOf(text) !== undefined) return
+    const missCount = (this.#missCounts.get(database) ?? 0) + 1
+    this.#missCounts.set(database, missCount)
+    const candidate = { database, bucket, counts }
+    if (missCount * CAPACITY_PER_MISS >= this.#capacityFor(keyCountOf(candidate))) this.#candidate = candidate
+  }
+
+  #capacityFor(keyCount: number): number {
+    const capacityMin = Math.min(CAPACITY_MIN, this.#capacityMax / FILTER_COUNT_MIN)
+    return Math.min(this.#capacityMax, Math.max(capacityMin, CAPACITY_FACTOR * keyCount))
+  }
+
+  written({ text, value }: KvWrite): void {
+    const filter = this.#filterOf(text)
+    if (filter === undefined || value === undefined || !filter.keys.insert(text)) return
+    // The bits of deleted keys stay set, so a filter fills up even if its database does not grow.
+    if (++filter.addedCount > filter.capacity) this.#filters.delete(filter.database)
+  }
+
+  blockWritten(block: AppliedBlock): void {
+    for (const { bucket, database } of this.#filters.values())
+      if (bucket === block.bucket) this.#filters.delete(database)
+  }
+
+  forget(): void {
+    this.#filters.clear()
+    this.#candidate = undefined
+  }
+
+  /** Begins to build a filter, if one is due. Not to be called while an entry is being applied. */
+  buildNext(): void {
+    const candidate = this.#candidate
+    this.#candidate = undefined
+    if (candidate === undefined || this.#isScanning) return
+    const { database, bucket, counts } = candidate
+    const keyCount = keyCountOf(candidate)
+    const capacity = this.#capacityFor(keyCount)
+    this.#missCounts.delete(database)
+    if (capacity <= (CAPACITY_FACTOR / 2) * keyCount) return
+    let state: FrozenState
+    try {
+      state = this.#node.ranges.freeze({ first: bucket, last: bucket })
+    } catch (error) {
+      if (error instanceof DiskError) return
+      throw error
+    }
+    const range = generationRange(database, counts.generation(bucket, database))
+    const keys = new KeyFilter(capacity * BYTES_PER_KEY)
+    const filter = { database, bucket, prefix: recordText(bucket, range.from), keys, capacity, addedCount: keyCount }
+    this.#register(filter)
+    this.#isScanning = true
+    this.#scan(filter, state, range, keyCount)
+  }
+
+  /** From now on the filter gets all writes. The oldest filters make room for it. */
+  #register(filter: Filter): void {
+    this.#filters.delete(filter.database)
+    this.#filters.set(filter.database, filter)
+    let total = 0
+    for (const { database, capacity } of [...this.#filters.values()].reverse())
+      if ((total += capacity) > this.#capacityMax) this.#filters.delete(database)
+  }
+
+  /** Adds the keys of a range, page by page. The filter is used only if exactly `expectedCount` are found. */
+  #scan(filter: Filter, state: FrozenState, range: RecordRange, expectedCount: number): void {
+    const { database, bucket, keys } = filter
+    this.#node.ranges.read(
+      () => [{ ...range, ...PAGE, bucket }],
+      (outcome) => {
+        const page = outcome.kind === 'read' && this.#filters.has(database) ? outcome.results[0] : undefined
+        for (const { key } of page?.records ?? []) keys.insert(recordText(bucket, key))
+        if (page?.rest !== undefined) return this.#scan(filter, state, page.rest, expectedCount - page.records.length)
+        state.readView.close()
+        this.#isScanning = false
+        if (page?.records.length === expectedCount) keys.cover(bucket)
+        else this.#filters.delete(database)
+      },
+      state
+    )
+  }
+}
+
+const keyCountOf = ({ database, bucket, counts }: Candidate): number =>
+  counts.amountOf(database, { first: bucket, last: bucket }).keyCount
