@@ -216,21 +216,43 @@ export class Cleaner {
           this.#survey(segmentOfList(orphan.key), false)
           return true
         }
-        const referrers = lists.flatMap(decodeReferrers)
-        if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers)))
-          return false
-        segments.emptying = segment
-        const keys = referrers.map(({ key }) => key).reverse()
-        return this.#step({
-          segment,
-          lists,
-          keys,
-          keyCount: keys.length,
-          appendedBytes: this.#writer.appendedBytes,
-          hasMoved: false
+        return this.#decodeInSteps(segment, lists.toReversed(), [], (referrers) => {
+          if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers)))
+            return false
+          segments.emptying = segment
+          const keys = referrers.map(({ key }) => key).reverse()
+          return this.#step({
+            segment,
+            lists,
+            keys,
+            keyCount: keys.length,
+            appendedBytes: this.#writer.appendedBytes,
+            hasMoved: false
+          })
         })
       })
     })
+  }
+
+  /** Moves `lists`, the last one first, into `decoded`, and then continues with `next`. @throws {DiskError} */
+  #decodeInSteps(
+    segment: number,
+    lists: DiskEntry[],
+    decoded: Referrer[],
+    next: (referrers: readonly Referrer[]) => boolean
+  ): boolean {
+    const countMax = this.#takesShortSteps ? decoded.length + this.#options.bulkCountMin : Infinity
+    while (lists.length > 0 && decoded.length < countMax)
+      for (const referrer of decodeReferrers(lists.pop() as DiskEntry)) decoded.push(referrer)
+    if (lists.length === 0) return next(decoded)
+    this.#files.readLater([], () => {
+      this.#continue(segment, () => this.#decodeInSteps(segment, lists, decoded, next))
+    })
+    return true
+  }
+
+  get #takesShortSteps(): boolean {
+    return this.#writer.appendedBytes - this.#idleAtBytes < SHORT_STEPS_SHARE * this.#options.segmentBytes
   }
 
   /**
@@ -317,8 +339,7 @@ export class Cleaner {
     let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
     const filledShare = (appendedBytes - emptying.appendedBytes) / this.#options.segmentBytes
     const countMax = Math.min(Math.max(LOOKUPS, KEEP_UP_FACTOR * filledShare * emptying.keyCount), LOOKUPS_MAX)
-    const deadCountMax =
-      appendedBytes - this.#idleAtBytes < SHORT_STEPS_SHARE * this.#options.segmentBytes ? DEAD_LOOKUPS : countMax
+    const deadCountMax = this.#takesShortSteps ? DEAD_LOOKUPS : countMax
     const moving = new Set<string>()
     emptying.appendedBytes = appendedBytes
     for (let count = 0; count < countMax && leftBytes > 0 && keys.length > 0; count++) {

@@ -27,7 +27,7 @@ export interface SegmentLogOptions {
   readonly checkpointBytes: number
   /**
    * A record with this many operations goes to the database as it is. It usually has a partition's state, whose keys
-   * are all different anyway.
+   * are all different anyway. The cleaner decodes about as many listed keys in one step.
    */
   readonly bulkCountMin: number
   /**
