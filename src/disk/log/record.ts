@@ -5,7 +5,7 @@
 import { Reader, Writer } from '../../base/index.js'
 import { crc32 } from '../../core/disk-format/index.js'
 import type { DiskOperation } from '../../ports/index.js'
-import { isBefore, isExtent, isReference, piecesOf } from './reference.js'
+import { isBefore, isReference, trustedExtentsOf } from './reference.js'
 import type { Extent, Position } from './reference.js'
 
 /** The offsets of the header's numbers, which have four bytes each. */
@@ -28,9 +28,9 @@ export interface LogRecord {
   readonly parts: readonly Uint8Array[]
 }
 
-/** The extents that an operation refers to. */
+/** The extents that an operation of a record refers to. */
 export const extentsOf = (operation: DiskOperation): readonly Extent[] =>
-  operation.kind === 'put' && isReference(operation.value) ? piecesOf(operation).filter(isExtent) : NO_EXTENTS
+  operation.kind === 'put' && isReference(operation.value) ? trustedExtentsOf(operation.value) : NO_EXTENTS
 const NO_EXTENTS: readonly Extent[] = []
 
 export function encodeOperations(operations: readonly DiskOperation[]): Uint8Array {

@@ -1,4 +1,5 @@
 /** What the database has in place of a value whose bytes are in segments. */
+import { Reader } from '../../base/index.js'
 import { decodeWithChecksum, encodeWithChecksum } from '../../core/disk-format/index.js'
 import type { Damage, DiskEntry, ValueHead } from '../../ports/index.js'
 import { attempt, decodeOrCorrupt } from './errors.js'
@@ -46,20 +47,24 @@ export const encodeReference = (key: Uint8Array, pieces: readonly Piece[]): Buff
 /** The pieces of a value as the database has it, whether it is a reference or not. @throws {DiskError} */
 export function piecesOf({ key, value }: DiskEntry): Piece[] {
   if (!isReference(value)) return [value]
-  return decodeOrCorrupt(() =>
-    decodeWithChecksum(key, value, (reader) => {
-      const pieces: Piece[] = []
-      reader.varint()
-      for (let field = reader.field(); field !== 0; field = reader.field()) {
-        pieces.push(
-          field === 1
-            ? reader.bytes()
-            : { segment: reader.uint(), offset: reader.varint(), length: reader.varint(), crc: reader.varint() }
-        )
-      }
-      return pieces
-    })
-  )
+  return decodeOrCorrupt(() => decodeWithChecksum(key, value, readPieces))
+}
+
+/** The extents of a reference that was just encoded, or is in a verified record. Skips its own checksum. */
+export const trustedExtentsOf = (reference: Uint8Array): Extent[] =>
+  readPieces(new Reader(reference.subarray(MARK_AT))).filter(isExtent)
+
+function readPieces(reader: Reader): Piece[] {
+  const pieces: Piece[] = []
+  reader.varint()
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    pieces.push(
+      field === 1
+        ? reader.bytes()
+        : { segment: reader.uint(), offset: reader.varint(), length: reader.varint(), crc: reader.varint() }
+    )
+  }
+  return pieces
 }
 
 /** The same, but a damaged reference counts as plain bytes. `Loader` reports it. */
