@@ -51,6 +51,13 @@ export function problemOf(
       const wrong = world.running().find((node) => countAt(node) !== check.count)
       return wrong && `${wrong.name} knows of ${countAt(wrong)} other clusters instead of ${check.count}`
     }
+    case 'unstored-max':
+    case 'log-max': {
+      const counter = check.kind === 'log-max' ? 'logBytes' : 'unstoredBytes'
+      const bytesAt = ({ driver }: VirtualNode): number => driver?.status().storage[counter] ?? 0
+      const wrong = world.running().find((node) => bytesAt(node) > check.sizeBytes)
+      return wrong && `${wrong.name} has ${bytesAt(wrong)} ${counter}, more than ${check.sizeBytes}`
+    }
     case 'partitions':
       return observer.planProblem(
         world.running().map(({ name }) => name),

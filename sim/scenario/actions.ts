@@ -105,6 +105,9 @@ export type Check =
   | { readonly kind: 'running'; readonly node: NodeSelector; readonly running: boolean }
   /** Within `withinUs`, all running replicas of the partition have applied the same entries. */
   | { readonly kind: 'caught-up'; readonly partition: number; readonly withinUs: number }
+  /** Within `withinUs`, no node has more bytes of unstored keys and values, or of logs. */
+  | { readonly kind: 'unstored-max'; readonly sizeBytes: number; readonly withinUs: number }
+  | { readonly kind: 'log-max'; readonly sizeBytes: number; readonly withinUs: number }
   /** Within `withinUs`, every running node knows of this number of other clusters. */
   | { readonly kind: 'other-clusters'; readonly count: number; readonly withinUs: number }
   /** Within `withinUs`, every running node knows this number of partitions, and no plan is running. */

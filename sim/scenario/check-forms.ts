@@ -1,6 +1,6 @@
 import { defaulted, Mapping, required, writeFields, writeFlow } from './form.js'
 import type { Fields } from './form.js'
-import { count, duration, listOf, partitionCount } from './kinds.js'
+import { bytes, count, duration, listOf, partitionCount } from './kinds.js'
 import type { Context, Kind, Read } from './kinds.js'
 import { describe } from './yaml-tree.js'
 import type { Check, NodeSelector } from './actions.js'
@@ -56,6 +56,10 @@ const otherClusters: CheckForm<CheckOf<'other-clusters'>> = {
   constants: { kind: 'other-clusters' },
   fields: { count: required('other-clusters', count(0, NODES_MAX)), withinUs: within }
 }
+const sizeLimit = (kind: 'unstored-max' | 'log-max'): CheckForm<CheckOf<'log-max'>> => ({
+  constants: { kind },
+  fields: { sizeBytes: required(kind, bytes), withinUs: within }
+})
 const running: CheckForm<{ readonly node: NodeSelector }> = {
   constants: { kind: 'running', running: true },
   fields: { node: required('running', selector) }
@@ -73,6 +77,8 @@ const FORMS: Readonly<Record<string, CheckForm<unknown>>> = {
   'caught-up': caughtUp,
   partitions,
   'other-clusters': otherClusters,
+  'unstored-max': sizeLimit('unstored-max'),
+  'log-max': sizeLimit('log-max'),
   running,
   stopped
 } satisfies Record<Check['kind'] | 'stopped', unknown>

@@ -9,6 +9,7 @@ import { deployMutants } from './deploys.js'
 import { determinismMutants } from './determinism.js'
 import { durabilityMutants } from './durability.js'
 import { electionMutants } from './election.js'
+import { filterMutants } from './filters.js'
 import { fitnessMutants } from './fitness.js'
 import { lastCopyMutants } from './last-copy.js'
 import { leaseMutants } from './leases.js'
@@ -30,6 +31,7 @@ import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
 import { storeMutants } from './store.js'
+import { writeBackMutants } from './write-back.js'
 import { zoneMutants } from './zones.js'
 import { withoutCopiesMutants } from './without-copies.js'
 
@@ -42,6 +44,8 @@ export const MUTANTS: readonly Mutant[] = [
   ...leaseMutants,
   ...durabilityMutants,
   ...storageMutants,
+  ...writeBackMutants,
+  ...filterMutants,
   ...segmentLogMutants,
   ...sessionMutants,
   ...deployMutants,

@@ -35,8 +35,9 @@ export const patchMutants: readonly Mutant[] = [
     id: 'patch-changes-write-back',
     about: 'A record is patched in place after a write-back has taken it.',
     file: OVERLAY,
-    find: 'write?.batch === undefined ? write?.valueBytes : undefined',
-    replace: 'write?.valueBytes'
+    find: 'write?.isFrozen === false ? write.valueBytes : undefined',
+    replace: 'write?.valueBytes',
+    scenario: 'write-back-power-failures'
   },
   {
     ...EQUAL,

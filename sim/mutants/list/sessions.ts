@@ -111,14 +111,8 @@ export const sessionMutants: readonly Mutant[] = [
     about: 'Sessions are only in memory: after a restart, a replica does not know which commands it has applied.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/kv-machine.ts',
-    find: lines(
-      'if (session === undefined) commit.delete(key)',
-      '      else commit.put(key, withChecksum(key, encodeSession(session)))'
-    ),
-    replace: lines(
-      'if (session === undefined) commit.delete(key)',
-      '      else if (session.floor < 0) commit.put(key, withChecksum(key, encodeSession(session)))'
-    ),
+    find: 'return [...sessions, {',
+    replace: 'return [...sessions.filter(({ kind }) => kind === "delete"), {',
     seedsMax: 50
   },
   {

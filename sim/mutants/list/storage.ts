@@ -11,9 +11,9 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The applied index is written to disk in one batch, but the values that it covers only in the next batch.',
     breaks: 'an acknowledged write survives, and replicas with the same applied index have the same state',
-    file: 'src/node/replicas/kv-machine.ts',
-    find: lines('this.#storeWrites()', '    this.#isReslicedUnstored = false'),
-    replace: lines('commit.afterNextFlush(() => { this.#storeWrites() })', '    this.#isReslicedUnstored = false'),
+    file: 'src/node/replicas/write-back.ts',
+    find: 'for (const operation of this.#encoded) commit.add(operation)',
+    replace: 'for (const operation of this.#encoded) commit.afterNextFlush(() => { commit.add(operation) })',
     seedsMax: 50
   },
   {
@@ -21,35 +21,9 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The applied index and the counters are stored one batch after the values that they belong to.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/replicas/kv-machine.ts',
-    find: lines(
-      'commit.put(',
-      '      replicaStateKey(this.partition),',
-      '      encodeReplicaState(this.partition, {',
-      '        appliedIndex: applied.index,',
-      '        appliedTerm: applied.term,',
-      '        log: applied.log,',
-      '        revision: this.#state.revision,',
-      '        keyCount: this.#state.keyCount,',
-      '        slice: this.#state.slice,',
-      '        leftOutBuckets: [...this.#leftOut]',
-      '      })',
-      '    )'
-    ),
-    replace: lines(
-      'const record = encodeReplicaState(this.partition, {',
-      '      appliedIndex: applied.index,',
-      '      appliedTerm: applied.term,',
-      '      log: applied.log,',
-      '      revision: this.#state.revision,',
-      '      keyCount: this.#state.keyCount,',
-      '      slice: this.#state.slice,',
-      '      leftOutBuckets: [...this.#leftOut]',
-      '    })',
-      '    commit.afterNextFlush(() => {',
-      '      commit.put(replicaStateKey(this.partition), record)',
-      '    })'
-    ),
+    file: 'src/node/replicas/write-back.ts',
+    find: 'for (const operation of this.#metadata) commit.add(operation)',
+    replace: 'commit.afterNextFlush(() => { for (const operation of this.#metadata) commit.add(operation) })',
     seedsMax: 50
   },
   {
@@ -58,7 +32,7 @@ export const storageMutants: readonly Mutant[] = [
     about: 'The log is compacted up to the applied index, although the state up to there is not stored yet.',
     breaks: 'an acknowledged write survives',
     file: 'src/node/replicas/replica.ts',
-    find: 'this.#durableApplied = applied.index',
+    find: 'this.#durableApplied = index',
     replace: 'this.#durableApplied = this.#group.appliedIndex',
     scenario: 'power-fail-short-logs',
     seedsMax: 50
@@ -292,8 +266,8 @@ export const storageMutants: readonly Mutant[] = [
       'A replica that is moved away leaves unstored values in memory, where a later replica of the same partition reads them.',
     breaks: 'applied values reach the disk, or are dropped',
     file: 'src/node/replicas/replica.ts',
-    find: 'this.#unstored.forget()\n    this.machine.discard()\n    this.#group.stop()',
-    replace: 'this.#unstored.forget()\n    this.#group.stop()',
+    find: 'this.#forgetUnstored()\n    this.machine.discard()\n    this.#group.stop()',
+    replace: 'this.#forgetUnstored()\n    this.#group.stop()',
     scenarioKind: 'moving',
     seedsMax: 200
   },

@@ -61,7 +61,7 @@ export type StoredKeys = 'state' | 'remains' | 'none'
 /** The parts of the node that its replicas share. */
 export interface ReplicaParts {
   readonly replicas: ReplicaOwner
-  readonly node: Pick<NodeContext, 'repairs' | 'turn'>
+  readonly node: Pick<NodeContext, 'memory' | 'repairs' | 'turn'>
   readonly events: NodeEvents
   readonly liveness: NodeLiveness
   readonly windows: SendWindows
@@ -262,9 +262,7 @@ export class Replica {
     this.#nowMs = nowMs
     if (this.#failure !== undefined) return
     this.#touch().tick(nowMs)
-    // A disk that is short of space needs the deletions soon.
-    if (nowMs >= this.#unstored.dueMs && (this.#parts.commit.freeSpace !== 'ample' || !this.#unstored.postpone(nowMs)))
-      this.beginWriteBack()
+    if (nowMs >= this.#unstored.dueMs && !this.#postponeWriteBack()) this.beginWriteBack()
     if (nowMs >= this.#rereadAtMs) this.#reread()
   }
 
@@ -611,6 +609,12 @@ export class Replica {
     if (this.machine.isStoreUrgent()) return this.store()
     this.#unstored.defer(this.#nowMs)
     this.#parts.writeBacks.applied(this, logBytesOf(committed))
+  }
+
+  /** @returns false if it has to begin now. A write-back frees memory, and its deletions free disk space */
+  #postponeWriteBack(): boolean {
+    const { commit, node } = this.#parts
+    return commit.freeSpace === 'ample' && node.memory?.isShort !== true && this.#unstored.postpone(this.#nowMs)
   }
 
   /** Like `store`, but many changes are only frozen now, and go into a batch some turns later. */
