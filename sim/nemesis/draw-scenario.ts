@@ -399,7 +399,7 @@ function drawTuning(random: Prng): Scenario['tuning'] {
       { probeIntervalMs: 400, probeTimeoutMs: 100 },
       { probeIntervalMs: 1000, probeTimeoutMs: 500 }
     ]),
-    ...(random.chance(1, 2) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300, 1000]) } : {}),
+    ...(random.chance(1, 2) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300, 8000]) } : {}),
     lazyFlushMs: pick(random, [0, 1, 20, 20, 200]),
     inflightAppendsMax: pick(random, [1, 2, 64]),
     appendEntriesMax: pick(random, [1, 2, 64])

@@ -34,7 +34,7 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/node/replicas/replica.ts',
     find: 'this.#durableApplied = index',
     replace: 'this.#durableApplied = this.#group.appliedIndex',
-    scenario: 'power-fail-short-logs',
+    scenario: 'write-back-power-failures',
     seedsMax: 50
   },
   {
