@@ -606,6 +606,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   apply(): void {
     this.#schedule.apply()
     this.#replicaParts.writeBacks.step(this.#nowMs)
+    this.#node.filters.buildNext()
   }
 
   get nextDeadlineMs(): number {
