@@ -1,0 +1,37 @@
+import type { Fitness } from '../../core/replication/index.js'
+import type { ClusterContext } from './cluster-context.js'
+import type { FitnessMonitor } from './fitness-monitor.js'
+
+/** Milliseconds between the test writes that show whether a slow disk has recovered. */
+const PROVE_DISK_EVERY_MS = 500
+
+/** Tells the Raft groups whether this node is fast enough to be a leader, and tests a disk that was too slow. */
+export class FitnessReporter {
+  readonly #node: ClusterContext
+  readonly #monitor: FitnessMonitor
+  #fitness: Fitness = 'fit'
+  #proveDiskAtMs = 0
+
+  constructor(node: ClusterContext, monitor: FitnessMonitor) {
+    this.#node = node
+    this.#monitor = monitor
+  }
+
+  /** To be called several times a second. */
+  report(isDraining: boolean, nowMs: number): void {
+    const { log, replicas, commit } = this.#node
+    const { fitness } = this.#monitor
+    if (fitness === 'fit' && this.#fitness === 'fit' && !isDraining) return
+    if (fitness === 'unfit' && this.#fitness === 'fit')
+      log.warn(
+        'the disk or the event loop of this node does not keep up: its masterships move to other nodes if possible'
+      )
+    if (fitness === 'fit' && !isDraining) log.info('this node has kept up for a while, and takes masterships again')
+    this.#fitness = fitness
+    // Masters must not count on a draining slave (`nextStep`), and learn of it in this way.
+    replicas.setFitness(fitness === 'fit' && isDraining ? 'recovering' : fitness, nowMs)
+    if (fitness === 'fit' || nowMs < this.#proveDiskAtMs) return
+    this.#proveDiskAtMs = nowMs + PROVE_DISK_EVERY_MS
+    commit.afterUrgentFlush(() => {})
+  }
+}
