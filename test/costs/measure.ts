@@ -120,6 +120,8 @@ export async function measureCosts(seed = 'costs'): Promise<CostTable> {
     const node = findEntryNode(world, partitions)
     for (const [name, operation] of Object.entries(OPERATIONS)) {
       for (const load of LOADS) {
+        // Otherwise the number of heartbeats during a load would depend on the loads before it.
+        await world.run(1000 - (world.nowMs % 1000))
         const costs = await countCosts(world, load.count, () => runClients(world, node, operation, load))
         table.set(`${name} partitions=${partitions} clients=${load.clientCount}`, costs)
       }
