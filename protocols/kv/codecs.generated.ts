@@ -161,7 +161,8 @@ export const entriesReplyCodec = message<EntriesReply>('entries reply', {
   kind: 'entries-reply',
   fields: [
     { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
-    { number: 2, name: 'entries', codec: bytes({ max: KV_FRAME_SIZE_BYTES_MAX, view: true }) }
+    { number: 2, name: 'entries', codec: bytes({ max: KV_FRAME_SIZE_BYTES_MAX, view: true }) },
+    { number: 3, name: 'isIntact', codec: bool, absent: 'zero' }
   ]
 })
 

@@ -119,8 +119,10 @@ export interface EntriesRequest {
 export interface EntriesReply {
   readonly kind: 'entries-reply'
   readonly partition: PartitionId
-  /** One entry or more, encoded as a record on the disk. They are not verified, and may be damaged too. */
+  /** One entry or more, encoded as a record on the disk. They may be damaged too. */
   readonly entries: Uint8Array
+  /** Whether the sender's record has a valid checksum. */
+  readonly isIntact: boolean
 }
 
 /** Some kinds of `KvMessage`. */

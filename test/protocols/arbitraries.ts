@@ -464,7 +464,7 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
     records: fc.array(fc.record({ bucket: anyBucket, key }), { maxLength: 4 })
   }),
   fc.record({ kind: fc.constant('entries-request' as const), partition, index }),
-  fc.record({ kind: fc.constant('entries-reply' as const), partition, entries: key }),
+  fc.record({ kind: fc.constant('entries-reply' as const), partition, entries: key, isIntact: fc.boolean() }),
   fc.record({
     kind: fc.constant('records-reply' as const),
     id: count,

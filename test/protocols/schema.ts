@@ -258,7 +258,13 @@ export function kvPlain(messages: readonly KvMessage[]): Plain {
       if (message.kind === 'entries-request')
         return { entriesRequest: { partition: message.partition, index: message.index } }
       if (message.kind === 'entries-reply')
-        return { entriesReply: { partition: message.partition, entries: message.entries } }
+        return {
+          entriesReply: {
+            partition: message.partition,
+            entries: message.entries,
+            ...optional('isIntact', message.isIntact || undefined)
+          }
+        }
       if (message.kind === 'records-reply') {
         const copies = message.copies.map((copy) =>
           Object.fromEntries(Object.entries(copy).filter(([, value]) => value !== undefined && value !== false))

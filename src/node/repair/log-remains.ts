@@ -8,6 +8,13 @@ const BLOCK_BYTES = 256
 /** At most this many mixtures are tried, since each fits by chance once in 2^32, and this many bytes of them. */
 const MIXTURES = { countMax: 256, bytesMax: 256 * 1024 * 1024 }
 
+/** The entries that one member has sent. */
+export interface ReceivedLog {
+  readonly entries: LogEntry[]
+  /** Whether all of them come from records with a valid checksum. */
+  isIntact: boolean
+}
+
 /** The record with as many of the first entries as make it this long, or undefined if no number does. */
 function recordOfSize(key: Uint8Array, entries: readonly LogEntry[], sizeBytes: number): Buffer | undefined {
   for (let low = 1, high = entries.length; low <= high;) {
@@ -49,15 +56,19 @@ function differencesOf(versions: readonly Buffer[], sizeBytes: number): Differen
 export function restoredLogRecord(
   key: Uint8Array,
   remains: Uint8Array,
-  logs: Iterable<readonly LogEntry[]>
+  logs: Iterable<ReceivedLog>
 ): Buffer | undefined {
   const own = Buffer.from(remains)
-  const others = [...logs].flatMap((entries) => recordOfSize(key, entries, own.length) ?? [])
-  // The second case is that of a damaged checksum.
-  const whole = others.find(
-    (other) => own.compare(other, 0, 4, 0, 4) === 0 || own.compare(other, 4, own.length, 4) === 0
-  )
-  if (whole !== undefined || others.length === 0) return whole
+  const others: Buffer[] = []
+  for (const { entries, isIntact } of logs) {
+    const other = recordOfSize(key, entries, own.length)
+    if (other === undefined) continue
+    if (own.compare(other, 0, 4, 0, 4) === 0) return other
+    // Only the checksum is damaged. A damaged record cannot show that, because it may have the same damage.
+    if (isIntact && own.compare(other, 4, own.length, 4) === 0) return other
+    others.push(other)
+  }
+  if (others.length === 0) return undefined
   // Entries that were written together are usually one record on all members, and each may be damaged elsewhere.
   const differences = differencesOf([...others, own], own.length)
   const count = differences.reduce((product, { choices }) => product * choices.length, 1)

@@ -1,7 +1,7 @@
 import { DecodeError, SYSTEM_PARTITION, toLogIndex } from '../../base/index.js'
 import type { LogIndex, MemberId, PartitionId, PeerId } from '../../base/index.js'
 import { partitionById } from '../../core/cluster-map/index.js'
-import { encodeWithChecksum, logKey } from '../../core/disk-format/index.js'
+import { checksumOf, encodeWithChecksum, logKey } from '../../core/disk-format/index.js'
 import type { LogRepairMessage } from '../../../protocols/kv/index.js'
 import { decodeLogEntries, writeLogEntries } from '../../../protocols/replication/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
@@ -9,6 +9,7 @@ import { DiskError } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
 import { restoredLogRecord } from './log-remains.js'
+import type { ReceivedLog } from './log-remains.js'
 
 /** The time between two attempts doubles from the first to the second value, in ms. */
 const RETRY_MS = { min: 1000, max: 8000 }
@@ -18,7 +19,7 @@ const REPLY = { bytesMax: 1024 * 1024, countMax: 1024 }
 interface Attempt {
   readonly first: LogIndex
   /** What each member that was asked has sent so far, from `first` on. */
-  readonly logs: Map<MemberId, LogEntry[]>
+  readonly logs: Map<MemberId, ReceivedLog>
   readonly waitMs: number
   /** Infinity while the restored record is being written. */
   dueMs: number
@@ -56,7 +57,7 @@ export class LogRepairs {
         (member) => member !== cluster.selfMember && health.isPresent(member)
       )
       const waitMs = Math.min(RETRY_MS.max, Math.max(RETRY_MS.min, 2 * (before?.waitMs ?? 0)))
-      const logs = new Map(members.map((member) => [member, []]))
+      const logs = new Map(members.map((member) => [member, { entries: [], isIntact: true }]))
       this.#attempts.set(replica, { first, logs, waitMs, dueMs: nowMs + waitMs })
       for (const member of members) this.#ask(member, partition, first)
     }
@@ -73,46 +74,51 @@ export class LogRepairs {
     const { partition } = message
     const [member, replica] = [cluster.memberOf(from), replicas.get(partition)]
     if (member === undefined || replica === undefined) return
-    if (message.kind === 'entries-reply') return this.#received(replica, member, entriesIn(message.entries))
+    if (message.kind === 'entries-reply')
+      return this.#received(replica, member, { entries: entriesIn(message.entries), isIntact: message.isIntact })
     let bytes = 0
-    const entries = this.#entriesFrom(replica, message.index).filter(
-      ({ payload }, at) => (bytes += payload.length) <= REPLY.bytesMax || at === 0
-    )
-    if (entries.length === 0) return
+    const found = this.#entriesFrom(replica, message.index)
+    if (found === undefined) return
+    const entries = found.entries.filter(({ payload }, at) => (bytes += payload.length) <= REPLY.bytesMax || at === 0)
     const encoded = encodeWithChecksum(
       logKey(partition, message.index),
       (writer) => void writeLogEntries(writer, entries)
     )
-    outbox.kv(from, { kind: 'entries-reply', partition, entries: encoded }, 'values')
+    outbox.kv(from, { kind: 'entries-reply', partition, entries: encoded, isIntact: found.isIntact }, 'values')
   }
 
-  /** The rest of the record that has this entry. It is not verified: the receiver may need the part that is intact. */
-  #entriesFrom(replica: Replica, index: LogIndex): LogEntry[] {
+  /** The rest of the record that has this entry. It may be damaged: the receiver may need the part that is intact. */
+  #entriesFrom(replica: Replica, index: LogIndex): ReceivedLog | undefined {
     const found = replica.damagedBoot?.logRecords ?? []
     const at = found.findLastIndex(({ first }) => first <= index)
     const { first = found[at]?.first, last = (found[at + 1]?.first ?? Infinity) - 1 } = replica.logRecordOf(index) ?? {}
-    if (first === undefined) return []
+    if (first === undefined) return undefined
     try {
-      const record = found[at]?.damage?.remains ?? this.#node.disk.get(logKey(replica.partition, first))
-      return entriesIn(record)
+      const key = logKey(replica.partition, first)
+      const record = found[at]?.damage?.remains ?? this.#node.disk.get(key)
+      const entries = entriesIn(record)
         .filter((entry) => entry.index >= index && entry.index <= last)
         .slice(0, REPLY.countMax)
+      if (record === undefined || entries.length === 0) return undefined
+      return { entries, isIntact: checksumOf(key, record) === Buffer.from(record.subarray(0, 4)).readUInt32BE() }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      return []
+      return undefined
     }
   }
 
-  #received(replica: Replica, member: MemberId, entries: readonly LogEntry[]): void {
+  #received(replica: Replica, member: MemberId, { entries, isIntact }: ReceivedLog): void {
     const { commit, log, replicas } = this.#node
     const { partition, damagedBoot } = replica
     const attempt = this.#attempts.get(replica)
-    const known = attempt?.logs.get(member)
+    const received = attempt?.logs.get(member)
     const remains = damagedBoot?.wanted?.damage?.remains
     const [next] = entries
-    if (!damagedBoot || !remains || !attempt || !known || !next || attempt.dueMs === Infinity) return
+    if (!damagedBoot || !remains || !attempt || !received || !next || attempt.dueMs === Infinity) return
+    const known = received.entries
     if (next.index !== attempt.first + known.length || next.term < (known.at(-1)?.term ?? 0)) return
     for (const entry of entries) known.push(entry)
+    received.isIntact &&= isIntact
     const key = logKey(partition, attempt.first)
     const record = restoredLogRecord(key, remains, attempt.logs.values())
     if (record === undefined) {

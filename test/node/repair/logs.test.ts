@@ -31,7 +31,7 @@ async function crashAfterWrites(world: World, names: string, isOneEntry = false)
   for (const operations of isOneEntry ? [sets] : sets.map((set) => [set]))
     expect.is((await transact(world, 'a', operations)).kind, 'committed')
   await world.set('a', 'last', '1')
-  await world.run(50)
+  await world.run(110) // the third replica gets the entries with the next heartbeat
   for (const name of names) world.crash(name, 'nothing')
 }
 
@@ -76,6 +76,15 @@ suite('entries that are damaged in all logs', ({ test }) => {
       await restart(world, 'abc')
       expect.is(await keysLeft(world, 'abc'), 'xyz')
     })
+
+  test('are not restored from a record with the same damage', async () => {
+    const world = await cluster('abc')
+    await crashAfterWrites(world, 'abc')
+    for (const name of 'ab') damage(world, name, 'y')
+    await restart(world, 'ab')
+    world.start('c')
+    expect.is(await keysLeft(world, 'abc'), 'xyz')
+  })
 
   test('are restored on the real log', async () => {
     const world = await cluster('abc', { segments: SEGMENTS })
