@@ -93,6 +93,7 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
       effects,
       sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
       overlay: new ValueOverlay(),
+      filters: { buildNext() {} },
       events: owner
     }),
     owner,
