@@ -68,7 +68,12 @@ const needsWholeLogs = ({ steps }: Scenario): boolean =>
  * hole of size 0. Their byte counts then differ (`src/node/repair/DESIGN.md`, "What it cannot do").
  */
 const maySizesDiffer = (scenario: Scenario): boolean =>
-  mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-copy')
+  hasOneVoter(scenario) ||
+  (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-copy'))
+
+/** The only voter also makes such a hole, to replay the overwrite of a record that no member has any more. */
+const hasOneVoter = ({ replicas, steps }: Scenario): boolean =>
+  replicas === 2 || steps.some(({ action }) => action.do === 'edit' && action.replicas === 2)
 
 /** Sets the partition's bytes to 0 in a replica's state record. Returns any other record as it is. */
 function withoutSize(key: Uint8Array, value: Uint8Array): Uint8Array {
@@ -95,6 +100,8 @@ export class Damage {
   readonly #cold = new Set<string>()
   /** The records of which every copy was damaged, by `keyOf`. */
   readonly #destroyed = new Map<string, Uint8Array>()
+  /** With `hasOneVoter`: the damaged records that clients may overwrite, by `keyOf`. */
+  readonly #replayed = new Map<string, Uint8Array>()
   /** Keys that are different on every node. */
   readonly #disputed = new Set<string>()
   /** Keys of which any copy was ever harmed, and whether they must get no further harm. */
@@ -126,7 +133,7 @@ export class Damage {
     const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array => {
       if (!isDataKey(key)) return hidesSizes ? withoutSize(key, value) : value
       if (!isHole(value)) return value
-      const destroyed = this.#destroyed.get(keyOf(key))
+      const destroyed = this.#destroyed.get(keyOf(key)) ?? this.#replayed.get(keyOf(key))
       if (destroyed === undefined)
         context.violate('nothing-lost', `${describeKey(key)} is stored as a hole, but a good copy was left`)
       return destroyed ?? value
@@ -209,7 +216,10 @@ export class Damage {
     if (victims === undefined) return false
     for (const victim of victims) {
       this.#harmed.set(keyOf(victim.key), isForged)
-      if (!keyOf(victim.key).startsWith(COLD_PREFIX)) this.#mayNeedRefill.add(name)
+      if (!keyOf(victim.key).startsWith(COLD_PREFIX)) {
+        this.#mayNeedRefill.add(name)
+        if (hasOneVoter(this.#context.scenario)) this.#replayed.set(keyOf(victim.key), victim.value)
+      }
       if (keepersOf(victim).length === 1) this.totals.add('damage: values with one good copy left')
     }
     if (isForged) this.#outvoted.add(name)

@@ -12,6 +12,7 @@ import { RECORD_KEY_SIZE_BYTES_MAX, REPAIR_RECORD_COUNT_MAX } from '../../../pro
 import type { RecordCopy, RepairMessage } from '../../../protocols/kv/index.js'
 import type { Fetched, Finder, RecordName, RecordRepairs, RepairOutcome } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
+import { canBeRefilled } from '../replicas/refills.js'
 import { answerFor, holderOf, meaningOf } from './answers.js'
 import type { Meaning, PresentDamage } from './answers.js'
 import { copyInMemory, headOf, holeFor, isWhole, readCopy, remainsOf, restored } from './copies.js'
@@ -58,6 +59,8 @@ interface Job extends RecordName {
   readonly reason: string
   readonly finder: Finder
   waiters: Waiter[]
+  /** Whether the replica has stopped at an entry that needs this record. */
+  blocksReplay: boolean
   /** As of the last look at the disk. Undefined if the present record needs no repair. */
   damage: PresentDamage | undefined
   stage: 'asking' | 'needs-stand-in' | 'writing'
@@ -124,7 +127,9 @@ export class Repairs implements RecordRepairs {
   }
 
   repair(record: RecordName, reason: string, finder: Finder, done: (outcome: RepairOutcome) => void): void {
-    this.#wait(this.#open(record, reason, finder), undefined, (fetched) => {
+    const job = this.#open(record, reason, finder)
+    job.blocksReplay ||= finder === 'write' && holderOf(this.#node, job.bucket)?.serves === false
+    this.#wait(job, undefined, (fetched) => {
       done(fetched.kind === 'lost' || fetched.kind === 'unknown' ? fetched : { kind: 'changed' })
     })
   }
@@ -157,6 +162,7 @@ export class Repairs implements RecordRepairs {
       reason,
       finder,
       waiters: [],
+      blocksReplay: false,
       damage: undefined,
       stage: 'asking',
       beganMs: this.#node.turn.nowMs,
@@ -421,7 +427,11 @@ export class Repairs implements RecordRepairs {
     if (attempt === undefined || attempt.silent.size > 0) return
     if (!attempt.isComplete) return this.#hurry(job)
     if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
-    if (attempt.undecided.size > 0) {
+    // No master can refill the only voter. With a hole it can apply a set or delete, like a node without members.
+    const isHeadless = damage.remains.head === undefined && damage.remains.hole === undefined
+    const needsHole =
+      job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canBeRefilled(damage.replica.group)
+    if (attempt.undecided.size > 0 && !needsHole) {
       job.dueMs = Math.min(job.dueMs, attempt.atMs + UNDECIDED_RETRY_MS * 2 ** job.attemptCount)
       this.#wake()
       // A replica that has stopped cannot catch up, so it should not wait for that.
@@ -475,6 +485,8 @@ export class Repairs implements RecordRepairs {
     const { commit } = this.#node
     const storageKey = this.#storageKey(job)
     const { id } = (job.damage as PresentDamage).remains
+    // If a member has a newer version, a hole only serves the replay.
+    const isLost = (job.attempt?.undecided.size ?? 0) === 0
     job.stage = 'writing'
     job.ahead.clear()
     commit.putParts(storageKey, isHole(record) ? [record] : dividedValueRecord(storageKey, record, LARGE_VALUE_BYTES))
@@ -482,9 +494,9 @@ export class Repairs implements RecordRepairs {
       const copy = readCopy(this.#node, job)
       if (copy.kind === 'damaged' && copy.remains.id === id && copy.remains.hole === undefined)
         return void this.#giveUp(job, `${job.reason}; it is still damaged after it was written again`)
-      if (isHole(record))
-        this.#noteLost(job, [remainsOf({ key: storageKey, bytes: record, reason: '' }).id, id], record)
-      else {
+      if (isHole(record)) {
+        if (isLost) this.#noteLost(job, [remainsOf({ key: storageKey, bytes: record, reason: '' }).id, id], record)
+      } else {
         this.counts.repaired++
         this.#lost.delete(job.text)
         this.#log('info', 'a damaged record was repaired', job)

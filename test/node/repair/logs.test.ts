@@ -107,6 +107,19 @@ suite('entries that are damaged in all logs', ({ test }) => {
     })
 })
 
+suite('the only voter', ({ test }) => {
+  test('replays the overwrite of a damaged record that its learner no longer has', async () => {
+    const world = await cluster('ab')
+    await world.set('a', 'old', '1')
+    await crashAfterWrites(world, 'a')
+    expect.ok(world.node('a').disk.corrupt(recordOn(world, 'a', 'old').key, 50))
+    await world.run(9000) // the learner stores its state, and so loses the old record
+    await restart(world, 'a')
+    expect.is(await keysLeft(world, 'ab'), 'xyz')
+    expect.is(world.node('a').driver?.status().integrity.lostValues, 0)
+  })
+})
+
 suite('a recovery without lost members', ({ test }) => {
   test('changes nothing in a cluster that works', async () => {
     const world = await cluster('abc')
