@@ -38,6 +38,7 @@ export class CoordinatorClient {
   readonly #changes: Changes
   readonly #questions: CoordinatorQuestion<'plan'>
   readonly #generation: Generation
+  #exitRequestCount = 0
   /** The coordinator gives all its clients of one turn the same answer, so they share the report. */
   readonly #reportOf = memoized(({ plan }: Answered<'plan'>) => {
     const { map } = this.#node.cluster
@@ -80,13 +81,20 @@ export class CoordinatorClient {
       )
       return
     }
-    const command: MapCommand =
-      change === 'leave' && options.whileRunning === true
-        ? { kind: change, member: member.id, generation: this.#generation }
-        : { kind: change, member: member.id }
+    const isExit = change === 'leave' && options.whileRunning === true
+    const command: MapCommand = isExit
+      ? { kind: change, member: member.id, generation: this.#generation }
+      : { kind: change, member: member.id }
+    if (isExit) this.#exitRequestCount++
     this.#changes.ask(command, options, nowMs, (given) => {
+      if (isExit) this.#exitRequestCount--
       answer(this.#failureOf(given, member))
     })
+  }
+
+  /** Whether this process has requested to leave before it stops, and the map may not show that yet. */
+  get isRequestingExit(): boolean {
+    return this.#exitRequestCount > 0
   }
 
   /**

@@ -63,7 +63,7 @@ function ownCondition(view: NodeView): NodeCondition {
     ...(!ready && checks.every(({ ok, detail }) => ok || detail === newcomerText(view.rebalancer.missingCopies))
       ? { isNew: true }
       : {}),
-    ...(view.stopping ? { isStopping: true } : {}),
+    ...(view.stopping || view.rebalancer.client.isRequestingExit ? { isStopping: true } : {}),
     ...(copying === undefined ? {} : { copying }),
     ...(hasFaults(faults) ? { faults } : {}),
     scrub: { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage },
