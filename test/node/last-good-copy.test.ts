@@ -161,6 +161,7 @@ async function recovered(
   await nodes.restart(survivor)
   await world.run(3000)
   world.crash(slave, 'nothing')
+  await world.run(500) // the survivor joins the quick quorum, so the writes end before it can repair anything
   await write(world, master)
   for (const name of [master, slave]) world.lose(name)
   expect.is(await recover(world, survivor, [master, slave]), undefined)
