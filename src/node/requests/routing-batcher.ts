@@ -10,7 +10,7 @@ const MOST = 0.9
 /** A request waits for the previous batch for at most this multiple of the mean queueing time. */
 const QUEUEING_FACTOR = 3
 /** The longest wait in ms, however loaded the cluster is. */
-export const BATCH_WAIT_MS_MAX = 50
+export const BATCH_WAIT_MS_MAX = 150
 
 export interface BatchedRequest {
   readonly partition: PartitionId
@@ -26,7 +26,7 @@ export interface BatchedRequest {
  */
 export class RoutingBatcher<Request extends BatchedRequest> {
   readonly #returnMsMax: number
-  readonly #queueing = new QueueingEstimate(BATCH_WAIT_MS_MAX)
+  readonly #queueing = new QueueingEstimate(BATCH_WAIT_MS_MAX / QUEUEING_FACTOR)
   #waiting: Request[] = []
   #batch = 0
   #batchSize = 0
@@ -59,7 +59,7 @@ export class RoutingBatcher<Request extends BatchedRequest> {
 
   add(request: Request, nowMs: number): void {
     if (this.#waiting.push(request) === 1) {
-      const loadedMs = Math.min(BATCH_WAIT_MS_MAX, QUEUEING_FACTOR * this.#queueing.meanMs)
+      const loadedMs = QUEUEING_FACTOR * this.#queueing.meanMs
       this.#deadlineMs = nowMs + Math.max(this.#returnMsMax, loadedMs)
     }
     this.#concurrency = Math.max(this.#concurrency, this.#waiting.length + this.#batchSize - this.#finishedCount)
