@@ -69,6 +69,8 @@ export class Progress {
   answeredMs: number
   /** The time at which the first heartbeat after `echoedMs` was sent, or Infinity if none was sent yet. */
   askedMs = Infinity
+  /** How much longer the follower may be silent, in ms, because its heartbeats are throttled. */
+  throttledMs = 0
   /** Whether the follower has ever answered this leader. */
   hasAnswered = false
   /** Average time in ms that the follower takes to answer a heartbeat. */
@@ -196,7 +198,9 @@ export class Progress {
    * the group's own.
    */
   isSilent(nowMs: number): boolean {
-    return nowMs - this.answeredMs > (this.isQuiescent ? this.#unreachableAfterMs : this.#silentAfterMs)
+    return (
+      nowMs - this.answeredMs > (this.isQuiescent ? this.#unreachableAfterMs : this.#silentAfterMs + this.throttledMs)
+    )
   }
 
   /**

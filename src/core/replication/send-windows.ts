@@ -186,6 +186,13 @@ export class SendWindows {
     return window
   }
 
+  /** The number of members that this node's leaders have replicated to since `sinceMs`. */
+  countUsedSince(sinceMs: number): number {
+    let count = 0
+    for (const { usedMs } of this.#windows.values()) if (usedMs >= sinceMs) count++
+    return count
+  }
+
   /**
    * Whether a message to this member is sent on the urgent stream.
    * - Appends: no, because they must stay in order. (A group can bypass this check with `sendUrgent`.)

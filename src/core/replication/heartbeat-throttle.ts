@@ -1,0 +1,33 @@
+import type { ReplicaState } from './replica-state.js'
+
+/** A node sends heartbeats to about this many peers per `heartbeatMs`, so three nodes are never throttled. */
+const PEERS_PER_INTERVAL = 2
+/** An election timeout has at least this many heartbeats, which is more than a quiescent group gets. */
+const HEARTBEATS_PER_TIMEOUT_MIN = 3
+
+/**
+ * Lengthens a leader's heartbeat interval if its node replicates to many peers (FLOW.md, "Heartbeats in large
+ * clusters"). All groups of a node compute the same interval, so their heartbeats still share frames.
+ */
+export class HeartbeatThrottle {
+  readonly #state: ReplicaState
+  /** Heartbeats before this time may be skipped. */
+  untilMs = -Infinity
+
+  constructor(state: ReplicaState) {
+    this.#state = state
+  }
+
+  /** Records a heartbeat. @returns by how many ms the next one may be later than `heartbeatMs` says */
+  recordHeartbeat(): number {
+    const { options, windows, nowMs } = this.#state
+    const { heartbeatMs, electionTimeoutMsMin, clockDriftPercentMax } = options
+    // A lease would expire between throttled heartbeats.
+    const factorMax = clockDriftPercentMax > 0 ? 1 : electionTimeoutMsMin / HEARTBEATS_PER_TIMEOUT_MIN / heartbeatMs
+    const peerCount = windows.countUsedSince(nowMs - electionTimeoutMsMin)
+    const factor = Math.max(1, Math.min(Math.ceil(peerCount / PEERS_PER_INTERVAL), Math.floor(factorMax)))
+    const intervalMs = factor * heartbeatMs
+    this.untilMs = (Math.floor(nowMs / intervalMs) + 1) * intervalMs
+    return intervalMs - heartbeatMs
+  }
+}
