@@ -64,6 +64,8 @@ const FIRST_PER_SECOND = 500
 
 /** Takes the samples of one workload on one system. */
 interface Sampler {
+  /** Runs the load for about a second. @returns whether the system needs more */
+  warmUp?(): Promise<boolean>
   sample(seconds: number): Promise<Sample | undefined>
   close?(): Promise<void> | undefined
 }
@@ -77,9 +79,16 @@ async function prepareSampler(workload: Workload, system: System, warmUpSeconds:
     perSecond = result.perSecond
     return result
   }
-  for (const endMs = performance.now() + 1000 * warmUpSeconds; performance.now() < endMs;) await run(1)
-  await waitUntilIdle(system.pids)
+  let warmUpMs = 1000 * warmUpSeconds
   return {
+    async warmUp() {
+      if (warmUpMs <= 0) return false
+      const startMs = performance.now()
+      await run(1)
+      warmUpMs -= performance.now() - startMs
+      if (warmUpMs <= 0) await waitUntilIdle(system.pids)
+      return warmUpMs > 0
+    },
     async sample(seconds) {
       const [serversBefore, clientBefore] = [cpuSeconds(system.pids), cpuSeconds([process.pid])]
       const result = await run(seconds)
@@ -147,6 +156,10 @@ export class BenchmarkRunner {
         progress(0, `preparing ${launcher.title}`)
         samplers.push(await this.#prepare(workload, launcher))
       }
+      // Warm-ups alternate too: a system that idles during another's warm-up starts its rounds slower.
+      progress(0, 'warming up')
+      for (const cold = new Set(samplers); cold.size > 0;)
+        for (const sampler of cold) if ((await sampler.warmUp?.()) !== true) cold.delete(sampler)
       for (let round = 1; round <= rounds; round++) {
         progress(round / (rounds + 1), `round ${round} of ${rounds}`)
         const taken = new Map<number, Sample>()
