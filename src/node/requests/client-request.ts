@@ -1,5 +1,5 @@
 import { assert, toRevision } from '../../base/index.js'
-import type { Bucket, Generation, PartitionId, PeerId } from '../../base/index.js'
+import type { Bucket, Generation, MemberId, PartitionId, PeerId } from '../../base/index.js'
 import { querySizeGuess, withExpiry, writeValueBytes } from '../../../protocols/kv/index.js'
 import type {
   CommandResult,
@@ -121,6 +121,8 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** See `BatchedRequest`. 0 if the request was routed without a batch. */
   batch = 0
   batchedAtMs = 0
+  /** For a read on this node's replica: the master that confirms it. */
+  readMaster: MemberId | undefined
   attempts = 0
   redirects = 0
   /** Whether an earlier attempt may have put the write into a log, or may still do so. */

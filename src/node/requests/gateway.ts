@@ -471,6 +471,7 @@ export class Gateway implements RequestOwner {
         const elsewhere = needsMaster ? this.#node.cluster.peerOf(queue.replica.master) : undefined
         if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
         request.stage = 'local'
+        request.readMaster = queue.replica.master
         queue.read(request)
         return true
       }

@@ -1,19 +1,34 @@
-import type { PeerId } from '../../base/index.js'
+import type { MemberId, PeerId } from '../../base/index.js'
 import { SMALL_VALUE_BYTES_MAX } from '../connections/outbox.js'
 import type { ClientRequest } from './client-request.js'
 import { RoutingBatcher } from './routing-batcher.js'
 
-/** After this many consecutive writes to one node, that node's `CommitDelay` sees all writes, and batches them. */
-const ONE_MASTER_WRITES_MIN = 256
+/** After this many consecutive requests for one master, that node counts as the master of everything. */
+const STREAK_LENGTH_MIN = 256
+
+/** Detects that all requests involve the same master. They then share frames without being batched. */
+class MasterStreak {
+  #master: PeerId | MemberId | undefined
+  #length = STREAK_LENGTH_MIN
+
+  get isLong(): boolean {
+    return this.#length >= STREAK_LENGTH_MIN
+  }
+
+  record({ target, readMaster }: ClientRequest): void {
+    const master = target ?? readMaster
+    this.#length = master === this.#master ? this.#length + 1 : 0
+    this.#master = master
+  }
+}
 
 /** Decides which of a gateway's requests are routed in batches. Reads never wait for writes. */
 export class RequestBatches {
   readonly #isEnabled: boolean
   readonly #reads = new RoutingBatcher<ClientRequest>(0)
   readonly #writes: RoutingBatcher<ClientRequest>
-  /** The node that executed the last write (undefined for this one), and how many it has executed in a row. */
-  #master: PeerId | undefined
-  #masterWriteCount = ONE_MASTER_WRITES_MIN
+  readonly #readStreak = new MasterStreak()
+  readonly #writeStreak = new MasterStreak()
 
   /** @param commitDelayMsMax see `NodeTuning`; 0 turns batches off */
   constructor(commitDelayMsMax: number) {
@@ -33,7 +48,7 @@ export class RequestBatches {
   /** @returns false if the caller has to route the request without a batch */
   add(request: ClientRequest, nowMs: number): boolean {
     if (!this.#isEnabled) return false
-    if (isPointRead(request)) this.#reads.add(request, nowMs)
+    if (isPointRead(request) && !this.#readStreak.isLong) this.#reads.add(request, nowMs)
     else if (isSmallWrite(request) && this.#batchesWrites) this.#writes.add(request, nowMs)
     else return false
     return true
@@ -41,7 +56,7 @@ export class RequestBatches {
 
   /** Stays true while writes wait, so that later ones do not overtake them. */
   get #batchesWrites(): boolean {
-    return this.#masterWriteCount < ONE_MASTER_WRITES_MIN || this.#writes.waitingCount > 0
+    return !this.#writeStreak.isLong || this.#writes.waitingCount > 0
   }
 
   /** See `RoutingBatcher.take`. */
@@ -53,9 +68,8 @@ export class RequestBatches {
   /** To be called when any request gets its response. */
   finish(request: ClientRequest, nowMs: number): void {
     if (request.isBatched) (request.write === undefined ? this.#reads : this.#writes).finish(request, nowMs)
-    if (!isSmallWrite(request)) return
-    this.#masterWriteCount = request.target === this.#master ? this.#masterWriteCount + 1 : 0
-    this.#master = request.target
+    if (isPointRead(request)) this.#readStreak.record(request)
+    else if (isSmallWrite(request)) this.#writeStreak.record(request)
   }
 }
 
