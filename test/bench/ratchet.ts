@@ -4,7 +4,7 @@ import { pairRatios } from './report.js'
 import type { Row } from './runner.js'
 
 /** Move this forward after a gain. It stays where it is otherwise, so that small losses add up until they show. */
-export const BASELINE_COMMIT = '94c602bd'
+export const BASELINE_COMMIT = 'e8b7e449'
 
 /** When a round counts as lost, by the ratio of the working tree to the baseline. The p99 is the noisiest. */
 const TOLERANCES = [
