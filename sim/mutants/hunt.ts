@@ -1,10 +1,11 @@
 import { editsOf } from './mutant.js'
 import type { Mutant } from './mutant.js'
 import { plant } from './plant.js'
-import type { Checkout } from './plant.js'
+import type { Checkout, Planted } from './plant.js'
 import { simulate } from './simulator.js'
 import type { Runs, Verdict } from './simulator.js'
 import { scenarioFile } from './scenario-file.js'
+import { runTestFile } from './test-file.js'
 
 /** The result for one mutant (a planted bug). */
 export interface Outcome {
@@ -89,11 +90,24 @@ export async function hunt(mutant: Mutant, options: HuntOptions): Promise<Outcom
   const startMs = performance.now()
   const planted = await plant(options.checkout, editsOf(mutant))
   try {
-    const result = await search(mutant, planted.simulator, options)
+    const result =
+      mutant.testFile === undefined
+        ? await search(mutant, planted.simulator, options)
+        : await compareTestRuns(options.checkout, mutant.testFile, planted)
     return { mutant, result, seconds: (performance.now() - startMs) / 1000 }
   } finally {
     planted.remove()
   }
+}
+
+/** A test file detects a mutant if it fails with the mutant and passes without it. */
+async function compareTestRuns(checkout: Checkout, file: string, planted: Planted): Promise<Outcome['result']> {
+  const result = await runTestFile(checkout, file, planted)
+  if (result.kind === 'passed') return { kind: 'survived', seeds: 0 }
+  if (result.kind === 'unfinished') return { kind: 'unclear', reason: result.reason }
+  const control = await runTestFile(checkout, file)
+  if (control.kind !== 'passed') return { kind: 'unclear', reason: `${file} also fails without the mutant` }
+  return { kind: 'killed', by: file, invariant: 'test', text: result.testName }
 }
 
 async function search(

@@ -66,6 +66,11 @@ export interface Mutant extends Edit {
    */
   readonly scenario?: string
   /**
+   * A deterministic test file that must fail, such as `test/core/kv/patches.test.ts`. It runs instead of the simulator,
+   * so `seedsMax` is 0. Only for a bug that no simulated cluster can expose; a comment at the mutant says why.
+   */
+  readonly testFile?: string
+  /**
    * Set for determinism bugs that may go unnoticed in a single run. The same seeds are run twice, in two processes;
    * different traces reveal the bug.
    */

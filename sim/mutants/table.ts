@@ -63,7 +63,7 @@ function fateOf(mutant: Mutant, result: Outcome['result']): string {
     case 'killed':
       return `killed by ${result.by}: ${result.invariant}: ${result.text}`
     case 'survived':
-      return `SURVIVES ${result.seeds} seeds; it should break: ${mutant.breaks}`
+      return `SURVIVES ${mutant.testFile ?? `${result.seeds} seeds`}; it should break: ${mutant.breaks}`
     case 'unclear':
       return `UNCLEAR: ${result.reason}`
   }

@@ -20,6 +20,7 @@ import { plant } from '../../sim/mutants/plant.js'
 import { scenarioFile } from '../../sim/mutants/scenario-file.js'
 import { readVerdict } from '../../sim/mutants/simulator.js'
 import { withRows } from '../../sim/mutants/table.js'
+import { parseTestResult } from '../../sim/mutants/test-file.js'
 import { expect, suite } from '../harness.js'
 
 const AREAS = [
@@ -52,9 +53,10 @@ suite('the list of mutants', ({ test }) => {
     expect.ok(MUTANTS.length >= 48, `only ${MUTANTS.length}`)
     expect.equal([...new Set(MUTANTS.map(({ area }) => area))].sort(), [...AREAS].sort())
     expect.is(new Set(MUTANTS.map(({ id }) => id)).size, MUTANTS.length)
-    for (const { id, about, breaks, seedsMax } of MUTANTS) {
+    for (const { id, about, breaks, seedsMax, testFile } of MUTANTS) {
       expect.ok(/^[a-z0-9]+(-[a-z0-9]+)+$/.test(id), id)
-      expect.ok(/^[A-Z].*\.$/.test(about) && breaks.length > 0 && seedsMax >= 1, id)
+      expect.ok(/^[A-Z].*\.$/.test(about) && breaks.length > 0, id)
+      expect.ok(testFile === undefined ? seedsMax >= 1 : seedsMax === 0 && existsSync(testFile), id)
     }
   })
 
@@ -69,7 +71,7 @@ suite('the list of mutants', ({ test }) => {
       const files = editedFiles('.', editsOf(mutant)) // throws an error with the file and the text if one does not fit
       for (const [file, text] of files) expect.is.not(text, readFileSync(file, 'utf8'), mutant.id)
       for (const { file, find, replace } of editsOf(mutant)) {
-        expect.ok(file.startsWith('src/') && file.endsWith('.ts'), mutant.id)
+        expect.ok(/^(src|protocols)\//.test(file) && file.endsWith('.ts'), mutant.id)
         expect.is.not(find, replace, mutant.id)
       }
     }
@@ -186,6 +188,19 @@ suite('the output of a simulator run', ({ test }) => {
       readVerdict('', null)
     ])
       expect.is(verdict.kind, 'unfinished')
+  })
+})
+
+suite('the output of a test file', ({ test }) => {
+  test('is a failure only if it names a failed test', () => {
+    expect.equal(parseTestResult('   FAIL  patches  "fit"\n', 1), { kind: 'failed', testName: 'fit' })
+    expect.is(parseTestResult('SyntaxError', 1).kind, 'unfinished')
+  })
+
+  test('is a pass only if tests ran and the exit code is 0', () => {
+    expect.is(parseTestResult('  Passed:    3\n', 0).kind, 'passed')
+    expect.is(parseTestResult('  Passed:    0\n', 0).kind, 'unfinished')
+    expect.is(parseTestResult('  Passed:    3\n', null).kind, 'unfinished')
   })
 })
 
