@@ -41,6 +41,7 @@ export class Clients {
   readonly #listener: ClientsListener
   readonly #paddedOneIn: number
   readonly #waiting = new Map<number, Waiting>()
+  #lastValue: { readonly number: number; readonly view: Uint8Array; readonly copy: Buffer } | undefined
   #isActive = true
 
   /**
@@ -123,6 +124,8 @@ export class Clients {
     const number = this.history.call(request, events.nowUs)
     this.#waiting.set(number, { node, processNumber: node.processNumber, over })
     const answer = (given: KvAnswer): void => {
+      this.#checkLastValue()
+      if (given.kind === 'value') this.#lastValue = { number, view: given.value, copy: Buffer.from(given.value) }
       const result =
         given.kind === 'value'
           ? { ...given, value: Buffer.from(unpadded(Buffer.from(given.value).toString(), this.#paddedOneIn)) }
@@ -155,6 +158,14 @@ export class Clients {
             answer
           )
     if (!isSent) this.#lose(number)
+  }
+
+  /** A returned value must never change, because a front end may still be writing it to a socket. */
+  #checkLastValue(): void {
+    const last = this.#lastValue
+    if (last === undefined || last.copy.equals(last.view)) return
+    this.#lastValue = undefined
+    this.#listener.broken(`the value of operation ${last.number} has changed after it was returned`)
   }
 
   /** A process has ended: its open requests are never answered, and their outcome is unknown. */
