@@ -9,6 +9,7 @@ import type { Scenario, Step } from '../scenario/scenario.js'
 import { namedOrigin } from '../world/identities.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { Access } from './access.js'
+import { sendBatch } from './batch-step.js'
 import { patienceUs, problemOf } from './checks.js'
 import type { Clients } from './clients.js'
 import type { Commands } from './commands.js'
@@ -482,6 +483,11 @@ export class Actions {
       case 'get':
         this.#request(step, action, selection)
         return
+      case 'batch': {
+        const store = selectNode(world, action.through, selection)?.clientStore
+        const violate = (text: string): void => this.#context.violate('expectation', `step ${step.id}: ${text}`)
+        return store === undefined ? violate(`${action.through} is not running`) : sendBatch(store, action, violate)
+      }
       case 'check':
         return this.#check(action, selection)
       default:

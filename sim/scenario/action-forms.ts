@@ -31,6 +31,7 @@ const NODES_MAX = 16
 const STRANGERS_MAX = 100
 const GENERATIONS_MAX = 10
 const COLD_KEYS_MAX = 10_000
+const CALLS_MAX = 32
 const FACTOR_MAX = 1_000_000
 const NAME_SIZE_MAX = 100
 const VALUE_SIZE_MAX = 65_536
@@ -65,6 +66,10 @@ const selectors: Kind<readonly NodeSelector[]> = {
 }
 
 const node = required('node', selector)
+const call = form({
+  command: required('command', text(1, VALUE_SIZE_MAX)),
+  reply: required('reply', text(0, VALUE_SIZE_MAX))
+})
 const imageName = text(1, NAME_SIZE_MAX)
 const groups = required('groups', listOf(selectors, 1, NODES_MAX))
 const forEver = defaulted('for', optional(period), undefined)
@@ -223,6 +228,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   set: form({ key, value: required('value', text(0, VALUE_SIZE_MAX)), ...request }),
   delete: form({ key, ...request }, 'key'),
   get: form({ key, ...request, consistency: defaulted('consistency', oneOf(CONSISTENCIES), 'linearizable') }, 'key'),
+  batch: form({ tag: required('tag', key.kind), through, calls: required('calls', listOf(call, 1, CALLS_MAX)) }),
   check: checkNow
 }
 

@@ -69,6 +69,14 @@ export type Action =
       readonly timeoutUs: number
       readonly answer: AnswerExpectation | undefined
     }
+  /** Sends Redis commands on keys with one hash tag at once, each from its own client, so that the node batches them. */
+  | {
+      readonly do: 'batch'
+      readonly tag: string
+      readonly through: NodeSelector
+      /** `reply` is the expected string, error code or JSON. */
+      readonly calls: ReadonlyArray<{ readonly command: string; readonly reply: string }>
+    }
   /** Checks a condition. If it does not hold, the run has failed. */
   | { readonly do: 'check'; readonly check: Check }
 

@@ -217,6 +217,12 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('set'), ...request, value: anyText(0) }),
     fc.record({ do: fc.constant('delete'), ...request }),
     fc.record({ do: fc.constant('get'), ...request, consistency: fc.constantFrom('linearizable', 'local') }),
+    fc.record({
+      do: fc.constant('batch'),
+      tag: request.key,
+      through: node,
+      calls: fc.array(fc.record({ command: anyText(1), reply: anyText(0) }), { minLength: 1, maxLength: 3 })
+    }),
     fc.record({ do: fc.constant('check'), check: checkOf(sizes, node) })
   )
 }

@@ -1,0 +1,24 @@
+import { decodeReply } from '../../src/core/programs/index.js'
+import type { StoreApi } from '../../src/ports/index.js'
+import type { Action } from '../scenario/index.js'
+
+/** A node sends its first few concurrent commands alone, so this many without any effect precede the step's own. */
+const FILLER_COUNT = 16
+const OPTIONS = { timeoutMs: 5000 }
+
+/** Executes a `batch` step, and calls `violate` for each unexpected reply. */
+export function sendBatch(
+  store: StoreApi,
+  { tag, calls }: Extract<Action, { readonly do: 'batch' }>,
+  violate: (text: string) => void
+): void {
+  const fillers = Array.from({ length: FILLER_COUNT }, () => ({ command: `del {${tag}}filler`, reply: '0' }))
+  for (const { command, reply: expected } of [...fillers, ...calls]) {
+    const step = { commands: [command.split(' ')], isTransaction: false, checks: [], tag, answers: [] }
+    store.run({ database: 0, protocol: 2, steps: [step] }, OPTIONS, (result) => {
+      const reply = result.kind === 'ran' ? decodeReply(result.replies[0] ?? '') : result.detail.code
+      const text = typeof reply === 'string' ? reply : JSON.stringify(reply)
+      if (text !== expected) violate(`the reply to ${command} is ${text}; expected ${expected}`)
+    })
+  }
+}
