@@ -9,6 +9,12 @@ const EVENTS = {
 }
 const BATCHER = 'src/node/operations/program-batcher.ts'
 const BATCH = 'src/core/programs/batch.ts'
+/** The origin would otherwise hide the master's bug, by retrying each call of a rejected batch alone. */
+const WITHOUT_RETRY = {
+  file: BATCHER,
+  find: "outcomeByCode[result.detail.code] === 'unchanged'",
+  replace: 'calls.length === 0'
+}
 
 /** Bugs in batches of several clients' commands. */
 export const batchMutants: readonly Mutant[] = [
@@ -95,5 +101,25 @@ export const batchMutants: readonly Mutant[] = [
     file: 'src/node/operations/programs.ts',
     find: '>= CLUSTER_VERSION_BATCHES',
     replace: '>= CLUSTER_VERSION_BATCHES - 1'
+  },
+  {
+    ...OUTCOME,
+    id: 'full-disk-fails-the-batch',
+    about: 'A call that needs disk space fails all calls of its batch.',
+    file: BATCH,
+    find: 'replies.length === 0 && (conditions.mustShrink || diskFullStepCount === batch.steps.length)',
+    replace: 'diskFullStepCount > 0',
+    more: [WITHOUT_RETRY],
+    scenario: 'batch-on-full-disks'
+  },
+  {
+    ...OUTCOME,
+    id: 'damaged-key-fails-the-batch',
+    about: 'A call that reads a damaged key fails all calls of its batch.',
+    file: BATCH,
+    find: "if (isCallError(error)) return 'incomplete'",
+    replace: 'keys.undoProgram()',
+    more: [WITHOUT_RETRY],
+    scenario: 'batch-with-a-damaged-key'
   }
 ]

@@ -137,5 +137,17 @@ export const electionMutants: readonly Mutant[] = [
       }
     ],
     seedsMax: 100
+  },
+  {
+    id: 'heartbeat-throttle-without-limit',
+    area: 'election',
+    about: "A master's heartbeat interval grows with its peers, whatever the election timeout.",
+    breaks: 'a short pause causes no election',
+    file: 'src/core/replication/heartbeat-throttle.ts',
+    find: 'electionTimeoutMsMin / HEARTBEATS_PER_TIMEOUT_MIN / heartbeatMs',
+    replace: 'Infinity',
+    scenario: 'throttled-heartbeats',
+    seedsMax: 5,
+    liveness: true
   }
 ]

@@ -10,6 +10,14 @@ const KIND = {
 const EQUAL = { ...KIND, breaks: "every replica has the records that the master's programs have made" }
 const WRITE = 'src/core/kv/unflushed-write.ts'
 const OVERLAY = 'src/core/kv/overlay.ts'
+/** No correct master logs such a patch, and checksums reject a damaged entry before it is decoded. */
+const MALFORMED = {
+  area: 'programs',
+  breaks: 'a malformed patch is rejected',
+  file: 'protocols/kv/program-codec.ts',
+  testFile: 'test/core/kv/patches.test.ts',
+  seedsMax: 0
+} as const
 
 /** Bugs in how masters make patches of trees, and in how replicas apply them in place. */
 export const patchMutants: readonly Mutant[] = [
@@ -72,5 +80,66 @@ export const patchMutants: readonly Mutant[] = [
     find: '>= CLUSTER_VERSION_OVERWRITES',
     replace: '>= CLUSTER_VERSION_OVERWRITES - 1',
     scenario: 'trees-patched-during-upgrade'
+  },
+  {
+    ...MALFORMED,
+    id: 'overwrite-out-of-bounds',
+    about: 'A patch may overwrite the byte after those that it keeps.',
+    find: 'overwriteOffsetAt(overwrites, at) >= keptStart',
+    replace: 'overwriteOffsetAt(overwrites, at) > keptStart'
+  },
+  {
+    ...MALFORMED,
+    id: 'overwrite-is-truncated',
+    about: 'A patch may end within an overwrite.',
+    find: 'overwrites.length % OVERWRITE_BYTES !== 0',
+    replace: 'overwrites.length < OVERWRITE_BYTES'
+  },
+  {
+    ...MALFORMED,
+    id: 'patch-exceeds-its-record',
+    about: 'A patch may keep, and so overwrite, more bytes than its record has.',
+    file: 'src/core/kv/patches.ts',
+    find: 'keptStart + keptEnd > beforeBytes',
+    replace: 'keptEnd > beforeBytes'
+  },
+  {
+    ...KIND,
+    id: 'patch-changes-cache-slab',
+    about: 'A cached record is patched in its slab if its size stays the same.',
+    breaks: 'the bytes of a response never change',
+    file: 'src/core/kv/patches.ts',
+    find: 'Buffer.allocUnsafe(sizeBytes)',
+    replace: "sizeBytes === old.length && 'isCached' in old ? old : Buffer.allocUnsafe(sizeBytes)",
+    more: [
+      {
+        file: 'src/core/kv/value-cache.ts',
+        find: 'viewOf(memory, valueStart, length)',
+        replace: 'Object.assign(viewOf(memory, valueStart, length), { isCached: true })'
+      }
+    ],
+    scenario: 'cached-value-patched'
+  },
+  {
+    ...EQUAL,
+    id: 'half-applied-entry-is-stored',
+    about: 'A replica that stops in the middle of an entry stores its state before it discards it.',
+    file: 'src/node/replicas/replica.ts',
+    find: "this.#repair = 'awaited'",
+    replace: lines("this.#repair = 'awaited'", 'this.store()'),
+    scenario: 'half-applied-entry'
+  },
+  {
+    ...EQUAL,
+    id: 'patched-records-outlive-their-state',
+    about: 'A replica that stops in the middle of an entry keeps its dirty records, and patches them again.',
+    file: 'src/node/replicas/replica.ts',
+    find: lines('this.machine.discard()', '    this.#touch().discardState(this.#nowMs)', '    this.#rereadAtMs'),
+    replace: lines(
+      "if (this.#repair !== 'awaited') this.machine.discard()",
+      'this.#touch().discardState(this.#nowMs)',
+      'this.#rereadAtMs'
+    ),
+    scenario: 'half-applied-entry'
   }
 ]

@@ -2,6 +2,18 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
+ * These guards only replace the immediate response by a round. The requester's echo confirms that round under the same
+ * voters, so a cluster returns the same values without them. (A `DamagedReplica` echoes nothing, but never reads.)
+ */
+const REDUNDANT_GUARD = {
+  area: 'reads',
+  breaks: 'only an intact voter of a committed configuration confirms a read by its request',
+  file: 'src/core/replication/leadership.ts',
+  testFile: 'test/core/replication/reads.test.ts',
+  seedsMax: 0
+} as const
+
+/**
  * Bugs in linearizable reads, and in the reported age of local reads. They are planted to test whether the simulator
  * finds them.
  */
@@ -191,6 +203,47 @@ export const readMutants: readonly Mutant[] = [
     find: 'return appliedIndex === commitIndex ? contactMs - options.electionTimeoutMsMax : -Infinity',
     replace: 'return appliedIndex > commitIndex ? contactMs - options.electionTimeoutMsMax : -Infinity',
     seedsMax: 20,
+    liveness: true
+  },
+  {
+    ...REDUNDANT_GUARD,
+    id: 'read-request-confirms-below-vote-floor',
+    about: 'A replica that may have lost a vote claims that its read request confirms the term.',
+    file: 'src/core/replication/forwarded-reads.ts',
+    find: 'mayVote && !isContradicted',
+    replace: '!isContradicted'
+  },
+  {
+    ...REDUNDANT_GUARD,
+    id: 'confirms-term-is-ignored',
+    about: 'A master responds at once to a read request that does not confirm its term.',
+    find: 'request.confirmsTerm && ',
+    replace: ''
+  },
+  {
+    ...REDUNDANT_GUARD,
+    id: 'read-request-confirms-after-lost-log',
+    about: 'The read request of a slave that is known to have lost its log confirms the master.',
+    find: 'this.#progress.get(member)?.hasLostLog === false',
+    replace: 'this.#progress.has(member)'
+  },
+  {
+    ...REDUNDANT_GUARD,
+    id: 'read-request-confirms-during-reconfiguration',
+    about: 'A read request confirms the master while a configuration is uncommitted.',
+    find: lines('voters.includes(self) &&', '      configurations.current.index <= commitIndex &&'),
+    replace: 'voters.includes(self) &&'
+  },
+  {
+    id: 'lagging-reader-waits-for-heartbeat',
+    area: 'reads',
+    about: "A master still holds back the entries that a slave's read needs.",
+    breaks: 'a read through a slave takes one round trip',
+    file: 'src/core/replication/leadership.ts',
+    find: 'if (progress !== undefined && progress.nextIndex <= commitIndex) progress.heldBackSinceMs = -Infinity',
+    replace: '',
+    scenario: 'read-at-a-lagging-slave',
+    seedsMax: 5,
     liveness: true
   }
 ]
