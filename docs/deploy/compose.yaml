@@ -1,4 +1,4 @@
-# GoKeyDB nodes on one Docker host, all with the same command. ../how-to/find-each-other.md says how to run and grow them.
+# GoKeyDB nodes on one Docker host, all with the same command. ../how-to/discovery.md says how to run and grow them.
 name: gokeydb
 services:
   gokeydb:

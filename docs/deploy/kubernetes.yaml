@@ -1,4 +1,4 @@
-# GoKeyDB nodes as a StatefulSet, all with the same arguments. ../how-to/run-it-for-good.md says how to make the image and the Secret "gokeydb" that it needs.
+# GoKeyDB nodes as a StatefulSet, all with the same arguments. ../how-to/production.md says how to make the image and the Secret "gokeydb" that it needs.
 
 # Its name resolves to the addresses of all pods.
 apiVersion: v1
@@ -52,7 +52,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch # otherwise each start makes the node's data and private key readable for the group
         seccompProfile: {type: RuntimeDefault}
       affinity:
-        podAntiAffinity: # make this "required…" if there are three machines: two copies on one machine are lost together
+        podAntiAffinity: # make this "required…" if there are three machines: two replicas on one machine are lost together
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
@@ -63,7 +63,7 @@ spec:
         - name: gokeydb
           image: gokeydb:0.1.0
           args:
-            - --expect=3 # the first three pods found the cluster, and all later ones join it
+            - --expect=3 # the first three pods bootstrap the cluster, and all later ones join it
             - --join=gokeydb-peers:9080
             - --bind=0.0.0.0
             - --data=/data/node

@@ -1,4 +1,4 @@
-// Of all copies of this program, one does the work. If it stops or fails, the next one takes over.
+// Of all instances of this program, one does the work. If it stops or fails, the next one takes over.
 //
 //   node leader-election.mjs NAME
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,7 +15,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopping.
 async function lead(lock) {
   console.log(`${name} leads`)
   while (!lock.signal.aborted) {
-    // A leader that was paused may not know yet that it has been replaced. The fence refuses its write.
+    // A leader that was paused may not know yet that it has been replaced. The fence rejects its write.
     console.log(`${name} runs round ${await db.incr('rounds', 1, { fence: lock })}`)
     await sleep(500)
   }

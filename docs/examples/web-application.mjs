@@ -10,7 +10,7 @@ import { GoKeyDbError, open } from 'gokeydb'
 const { DATA = './data', PORT = '3000', PEER_PORT = '9080', HOST = '127.0.0.1', JOIN, SECRET } = process.env
 const SESSION_TTL_MS = 30 * 60_000
 
-// All instances start alike. The first three that meet found the cluster, and any others join it.
+// All instances have the same options. The first three bootstrap the cluster, and any others join it.
 const db = await open({ path: DATA, listen: `${HOST}:${PEER_PORT}`, join: JOIN?.split(','), expect: 3, secret: SECRET })
 const sessions = db.json()
 
@@ -50,5 +50,5 @@ const server = createServer(async (request, response) => {
 })
 server.listen(Number(PORT), HOST, () => console.log(`serving on port ${PORT}`))
 
-// Closing the database hands this node's masterships to the others, so that they need no election.
+// Closing the database transfers leadership to the other nodes, so that they need no election.
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => server.close(() => db.close()))

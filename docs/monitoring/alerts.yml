@@ -9,7 +9,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} partitions have no master, as at least one node sees it. Their keys cannot be read or written through that node.'
-          action: Run `gokeydb check`, and start the missing nodes or repair the network. Use `gokeydb recover` only if their disks are lost for good.
+          action: Run `gokeydb check`, and start the missing nodes or repair the network. Use `gokeydb recover` only if their disks are lost permanently.
 
       - alert: GoKeyDBRequestsFailing
         expr: |
@@ -29,14 +29,14 @@ groups:
           summary: Prometheus cannot scrape {{ $labels.instance }}.
           action: Start the node, and read the end of its log. If it runs, look at the target's error in Prometheus; status 401 means that the token has expired or was revoked.
 
-      # A new node is not ready until it has its copies. GoKeyDBCopyingStalled watches over that.
+      # A new node is not ready until it has its replicas. GoKeyDBCopyingStalled covers that.
       - alert: GoKeyDBNodeNotReady
         expr: gokeydb_ready == 0 unless gokeydb_copying == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} runs, but is not ready for requests.'
-          action: Ask the node for `/readyz?verbose`, which names the check that fails, or run `gokeydb doctor` on its machine.
+          action: Request the node's `/readyz?verbose`, which names the check that fails, or run `gokeydb doctor` on its machine.
 
       - alert: GoKeyDBMemberMissing
         expr: max by (job) (sum by (job, instance) (gokeydb_members{health=~"dead|left|unknown"})) > 0
@@ -73,13 +73,13 @@ groups:
           summary: '{{ $labels.instance }} cannot connect to {{ $value }} members that are running.'
           action: Run `gokeydb members` to see which, and open the peer port between them in both directions.
 
-      # Only a few copies are made at a time, so one node may wait as long as another one advances.
+      # Only a few replicas are made at a time, so one node may wait as long as another one advances.
       - alert: GoKeyDBCopyingStalled
         expr: min by (job) (gokeydb_copying_idle_seconds and gokeydb_copying == 1) > 60
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Nodes join, get copies or leave, and none has advanced for {{ $value | humanizeDuration }}.
+          summary: Nodes join, get replicas or leave, and none has advanced for {{ $value | humanizeDuration }}.
           action: Run `gokeydb check` to see which, and `gokeydb members` for what the cluster waits for.
 
       - alert: GoKeyDBSlavesBehind
@@ -87,7 +87,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} slaves of the masters on {{ $labels.instance }} do not keep up, or do not answer.'
+          summary: '{{ $value }} slaves of the masters on {{ $labels.instance }} do not keep up, or do not respond.'
           action: Find the node that is missing, or has the highest gokeydb_fsync_duration_seconds or gokeydb_event_loop_delay_seconds, and repair or replace it.
 
       # A rolling restart moves each mastership away and back, which makes two elections for each partition and for the cluster map.
@@ -113,7 +113,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The nodes have run {{ $value }} different versions for six hours.
-          action: Finish the upgrade, one node at a time. New kinds of commands are refused until every member knows them.
+          action: Finish the upgrade, one node at a time. New kinds of commands are rejected until every member knows them.
 
   - name: gokeydb-damage
     rules:
@@ -122,17 +122,17 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: At least {{ $value }} values are damaged on every node that has a copy.
-          action: Run `gokeydb scrub`, which lists the keys. Set or delete each one, or take its value from a backup. See docs/how-to/damage.md.
+          summary: At least {{ $value }} values are damaged on every node that has a replica.
+          action: Run `gokeydb scrub`, which lists the keys. Set or delete each one, or take its value from a backup. See docs/how-to/data-corruption.md.
 
-      # A copy that is outvoted is replaced without an operator, usually sooner.
+      # A replica that is outvoted is replaced without an operator, usually sooner.
       - alert: GoKeyDBCopiesDiffer
         expr: gokeydb_differing_buckets > 0
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $value }} buckets on {{ $labels.instance }} differ from another copy, and have not been replaced.'
-          action: Run `gokeydb check`. Without a majority nothing is overwritten, and you have to choose the copy to keep. See docs/how-to/damage.md.
+          summary: '{{ $value }} buckets on {{ $labels.instance }} differ from another replica, and have not been replaced.'
+          action: Run `gokeydb check`. Without a majority nothing is overwritten, and you have to choose the replica to keep. See docs/how-to/data-corruption.md.
 
       - alert: GoKeyDBDamageNotRepaired
         expr: gokeydb_damaged_buckets > 0 or gokeydb_own_records_damaged == 1
@@ -140,7 +140,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has damage that is not repaired.'
-          action: Stop no node. Run `gokeydb check`, and start the nodes that are missing, since one of them may have the last good copy. See docs/how-to/damage.md.
+          action: Stop no node. Run `gokeydb check`, and start the nodes that are missing, since one of them may have the last good copy. See docs/how-to/data-corruption.md.
 
       # Not increase(), which misses what a node finds at its start, before the first scrape.
       - alert: GoKeyDBDamageFound
@@ -150,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has found damaged or wrong data in the last six hours.'
-          action: Repairs need no help, but the machine may be failing. Look at the kernel's log and the disk's SMART data, and run `gokeydb scrub`. See docs/how-to/damage.md.
+          action: Repairs need no help, but the machine may be failing. Look at the kernel's log and the disk's SMART data, and run `gokeydb scrub`. See docs/how-to/data-corruption.md.
 
       - alert: GoKeyDBScrubOverdue
         expr: gokeydb_scrub_age_seconds > 2 * gokeydb_scrub_interval_seconds + 3600 and gokeydb_scrub_interval_seconds > 0
@@ -158,7 +158,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Some data on {{ $labels.instance }} has not been scrubbed for {{ $value | humanizeDuration }}.
-          action: Run `gokeydb scrub`. If the background scrub cannot keep up with the amount of data, give it a longer period. See docs/how-to/damage.md.
+          action: Run `gokeydb scrub`. If the background scrub cannot keep up with the amount of data, give it a longer period. See docs/how-to/data-corruption.md.
 
   - name: gokeydb-resources
     rules:
@@ -167,7 +167,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The disk of {{ $labels.instance }} has no free space for new values. A partition refuses them once most of its replicas are on such disks.
+          summary: The disk of {{ $labels.instance }} has no free space for new values. A partition rejects them once most of its replicas are on such disks.
           action: Enlarge the disk, delete keys, or add nodes. Never delete files in the data directory.
 
       - alert: GoKeyDBDiskFillingUp
@@ -183,7 +183,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: A write to the disk of {{ $labels.instance }} has been under way for {{ $value | humanizeDuration }}.
+          summary: A write to the disk of {{ $labels.instance }} has been in progress for {{ $value | humanizeDuration }}.
           action: Look at the kernel's log and the state of the volume. If the disk has failed, replace the node.
 
       - alert: GoKeyDBSlowDisk
@@ -223,7 +223,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.queue }} on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit. Beyond it, clients wait or are refused.'
+          summary: '{{ $labels.queue }} on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit. Beyond it, clients wait or are rejected.'
           action: Look up the queue in the section "Queues" of docs/reference/metrics.md, which says what fills each one and what helps.
 
       # Not process_resident_memory_bytes: it includes the database's mapped files, which the kernel takes back as needed.

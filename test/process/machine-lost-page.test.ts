@@ -6,11 +6,11 @@ import type { Step } from './followed-page.js'
 import { eventually } from './processes.js'
 import { mount, takeSpace, unmount } from './small-disks.js'
 
-const page = new Page('docs/how-to/when-a-machine-is-lost.md')
+const page = new Page('docs/how-to/disaster-recovery.md')
 const [check] = page.steps('Check the cluster first') as [Step]
-const [replace, isWhole] = page.steps('One machine is gone for good') as [Step, Step]
+const [replace, isWhole] = page.steps('Permanent loss of one machine') as [Step, Step]
 const [declareC = '', startC = ''] = replace.commands.trim().split('\n')
-const [start, isStarted, set, loseC] = page.steps('Practise first') as [Step, Step, Step, Step]
+const [start, isStarted, set, loseC] = page.steps('Recovery drill') as [Step, Step, Step, Step]
 const FILE =
   'cluster:\n  nodes: 4\n  master_slaves:\n    - {master: a, slaves: [b, c]}\nstorage: {path: data}\nnetwork: {port: 8081, p2p_port: 9081}\n'
 
@@ -50,7 +50,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
   'one of three nodes is lost for good: it is declared lost before its successor starts, and another time only afterwards':
     async () => {
       const terminal = await practise()
-      await terminal.follow(loseC, check, replace, isWhole, ...page.steps('When everything is replicated again'), loseC)
+      await terminal.follow(loseC, check, replace, isWhole, ...page.steps('Verify the recovery'), loseC)
       await terminal.type(startC)
       await eventually('the new one says what it waits for', () =>
         logOf(terminal, 'c').includes('gokeydb leave HOST:PORT -node=c')
@@ -91,7 +91,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
   'the file places the copies': async () => {
     const terminal = await open()
     writeFileSync(join(terminal.directory, 'config.yaml'), terminal.here(FILE))
-    const [successor] = page.steps('If the configuration file places the copies') as [Step]
+    const [successor] = page.steps('With static placement') as [Step]
     const startOfFile = successor.commands.trim().split('\n')[1] as string
     for (const name of 'abc') await terminal.type(as(name, startOfFile))
     await terminal.follow(isStarted, loseC, successor, isWhole)
@@ -101,7 +101,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
   'two of three nodes are lost at the same time, and one returns; then a disk is damaged': async () => {
     const terminal = await practise()
     for (const name of 'bc') await terminal.type(as(name, loseC.commands.split('\n')[0] as string))
-    await terminal.follow(...page.steps('If too many are lost at once'))
+    await terminal.follow(...page.steps('Quorum loss'))
     await terminal.type(startC)
     await terminal.follow(isWhole)
     await terminal.type(
@@ -115,7 +115,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
   'two of three nodes are lost for good at the same time, and are replaced': async () => {
     const terminal = await practise()
     for (const name of 'bc') await terminal.type(as(name, loseC.commands))
-    await terminal.follow(...page.steps('If none of their disks can be read'))
+    await terminal.follow(...page.steps('Forced recovery'))
     for (const name of 'bc') await terminal.type(as(name, startC))
     await terminal.follow(isWhole)
     await terminal.close()

@@ -7,18 +7,18 @@ import { delimiter, join } from 'node:path'
 import { expect } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { condaProgramsOf } from '../fetched.js'
-import { examplesUnder, promised, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
+import { examplesUnder, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
 
 const programs = await condaProgramsOf(['redis-py=7.4.0', 'celery=5.6.3', 'rq=2.4.1'])
 const environment = { PATH: `${programs}${delimiter}${process.env['PATH']}` }
 
 async function example(heading: string, addresses: readonly string[]): Promise<string> {
-  const [tasks = '', commands = ''] = examplesUnder(heading, addresses)
+  const [tasks = '', commands = '', output = ''] = examplesUnder(heading, addresses)
   const cwd = temporaryDirectory()
   writeFileSync(join(cwd, 'tasks.py'), tasks)
   const script = `${commands.replace(' &\n', ' >&2 &\n')}kill $!; wait`
   const printed = await runApplication('sh', ['-c', script], { cwd, environment })
-  expect.equal([printed], promised(commands))
+  expect.is(printed, output.trim())
   return `prints ${printed}`
 }
 

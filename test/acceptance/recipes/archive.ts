@@ -6,8 +6,8 @@ import { Shell } from './shell.js'
 import type { Environment } from './shell.js'
 import { stepsOf } from './three.js'
 
-const [pack, install] = stepsOf('three-machines', 'Install') as [Step, Step]
-const unpack = stepsOf('run-it-for-good', 'The files')
+const [pack, install] = stepsOf('cluster-setup', 'Install') as [Step, Step]
+const unpack = stepsOf('production', 'Deployment files')
 const NOT_COPIED: readonly string[] = ['.git', 'node_modules', 'data']
 export const QUIET_NPM = {
   NO_COLOR: '1',

@@ -1,11 +1,11 @@
 /**
  * Sets new keys until it gets SIGTERM, and then reads them all. Like a load balancer, it tries the next node if one
- * fails, but not if one refuses it. Usage: `GOKEYDB_TOKEN=… node client.js HOST …`
+ * fails, but not if one rejects the request. Usage: `GOKEYDB_TOKEN=… node client.js HOST …`
  */
 import { setTimeout as pause } from 'node:timers/promises'
 
 const SET_EVERY_MS = 100
-/** A dead machine never answers, so each attempt needs a timeout. */
+/** A dead machine never responds, so each attempt needs a timeout. */
 const ATTEMPT_MS_MAX = 1500
 /**
  * A request fails if no node has served it for this long. An election after the loss of a master takes about two

@@ -29,10 +29,10 @@ const [isNoticed, declareLost, startGamma, isReplaced] = stepsOf('replace-a-mach
 ]
 const [rename] = stepsOf('replace-a-machine', 'With another name') as [Step]
 const removeName = stepsOf('replace-a-machine', 'With another name and `master_slaves`')
-const [add, isAdded] = stepsOf('grow-and-shrink', 'Add a machine') as [Step, Step]
-const scale = stepsOf('grow-and-shrink', 'Change the number of partitions')
-const remove = stepsOf('grow-and-shrink', 'Remove a machine')
-const makeSecret = stepsOf('the-secret', 'Make a secret')
+const [add, isAdded] = stepsOf('scaling', 'Add a machine') as [Step, Step]
+const scale = stepsOf('scaling', 'Change the number of partitions')
+const remove = stepsOf('scaling', 'Remove a machine')
+const makeSecret = stepsOf('secret-rotation', 'Generate a secret')
 
 async function growAndShrink(site: Site): Promise<string> {
   const [alpha] = await startThree(await configuredThree(site))
@@ -95,12 +95,12 @@ async function replaceWithAnotherName(site: Site, hasGroups: boolean): Promise<s
 }
 
 /**
- * Reads one row of the table in `docs/how-to/the-secret.md`, and returns the `config.yaml` lines for each of its three
+ * Reads one row of the table in `docs/how-to/secret-rotation.md`, and returns the `config.yaml` lines for each of its three
  * rounds.
  */
 function roundsOf(row: string): ReadonlyArray<readonly string[]> {
   const cells =
-    readFileSync('docs/how-to/the-secret.md', 'utf8')
+    readFileSync('docs/how-to/secret-rotation.md', 'utf8')
       .split('\n')
       .find((line) => line.startsWith(`| ${row} |`))
       ?.split('|')

@@ -9,7 +9,7 @@ import type { Recipe } from './recipe.js'
 import { configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
 
 const [build, copyFiles, runContainer, isRunning, makeToken, remove, isBack] = stepsOf(
-  'run-it-for-good',
+  'production',
   'In a container'
 ) as [Step, Step, Step, Step, Step, Step, Step]
 const BASE_IMAGE = /^FROM (\S+)/m.exec(readFileSync('docs/deploy/Containerfile', 'utf8'))?.[1] ?? ''

@@ -73,7 +73,7 @@ export class Kubelet {
     return (await Promise.all([working, syncing]))[0]
   }
 
-  /** In place of `kubectl exec`. */
+  /** A substitute for `kubectl exec`. */
   async exec(name: string, command: string): Promise<string> {
     const { pod, machine } = this.#running.get(name) as Running
     return await machine.paste(this.#withVolumes(pod, command))

@@ -8,7 +8,7 @@ import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import { stepsOf, whileWriting } from './three.js'
 
-const [apply, makeToken, grow, restart] = stepsOf('run-it-for-good', 'In Kubernetes') as [Step, Step, Step, Step]
+const [apply, makeToken, grow, restart] = stepsOf('production', 'In Kubernetes') as [Step, Step, Step, Step]
 
 /**
  * Shell commands that start etcd, the API server and the controllers for StatefulSets and disruption budgets, and write

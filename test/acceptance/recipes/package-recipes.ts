@@ -7,7 +7,7 @@ import type { Recipe } from './recipe.js'
 import type { Site } from './site.js'
 import { configuredThree, isWhole, restart, startThree, stepsOf, whileWriting } from './three.js'
 
-const installNew = stepsOf('upgrade', 'On each machine in turn')
+const installNew = stepsOf('upgrade', 'Upgrade each node')
 const isUpgraded = stepsOf('upgrade', 'Check')
 const develop = ['While you work', 'Before you commit'].flatMap((heading) => stepsOf('../CONTRIBUTING', heading))
 

@@ -9,7 +9,7 @@ import type { Recipe } from './recipe.js'
 import type { Machine, Site } from './site.js'
 import { admit, configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
 
-const [setUp, isReady, restart] = stepsOf('run-it-for-good', 'As a service') as [Step, Step, Step]
+const [setUp, isReady, restart] = stepsOf('production', 'As a service') as [Step, Step, Step]
 
 const SYSTEMD = '/lib/systemd/systemd'
 

@@ -38,7 +38,7 @@ export class Machine extends Shell {
     return existsSync(file) ? readFileSync(file, 'utf8') : ''
   }
 
-  /** The machine falls silent, as after a power failure: no connection is closed or refused. */
+  /** Makes the machine unresponsive, as after a power failure: no connection is closed or refused. */
   async lose(): Promise<void> {
     this.#unplug()
     await this.end()

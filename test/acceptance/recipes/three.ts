@@ -19,11 +19,11 @@ export function stepsOf(name: string, heading: string): readonly Step[] {
   return page.steps(heading)
 }
 
-const [configure] = stepsOf('three-machines', 'Configure') as [Step]
-const [setName, start] = stepsOf('three-machines', 'Start') as [Step, Step]
-const [isWhole] = stepsOf('three-machines', 'Check') as [Step]
-const admit = stepsOf('three-machines', 'Admit clients')
-const [restart] = stepsOf('three-machines', 'Restart a node') as [Step]
+const [configure] = stepsOf('cluster-setup', 'Configure') as [Step]
+const [setName, start] = stepsOf('cluster-setup', 'Start') as [Step, Step]
+const [isWhole] = stepsOf('cluster-setup', 'Check') as [Step]
+const admit = stepsOf('cluster-setup', 'Create client tokens')
+const [restart] = stepsOf('cluster-setup', 'Restart a node') as [Step]
 export { admit, isWhole, restart, start }
 
 export type Three = readonly [alpha: Machine, beta: Machine, gamma: Machine]

@@ -34,8 +34,9 @@ export async function startedLaptop(site: Site): Promise<Machine> {
  */
 async function followTour(site: Site): Promise<string> {
   const laptop = await startedLaptop(site)
-  const lines = new Page('README.md')
-    .steps('A tour')
+  const readme = new Page('README.md')
+  const lines = ['Quick start', 'Join a node', 'Run a scenario', 'Try a failover']
+    .flatMap((heading) => readme.steps(heading))
     .flatMap(({ commands }) => commands.split('\n'))
     .filter((line) => /^\w/.test(line))
   let value: string | undefined
@@ -44,8 +45,6 @@ async function followTour(site: Site): Promise<string> {
     value = /&value=(.*)'/.exec(line)?.[1] ?? value
     if (line.includes('/set')) expect.match(output, /"revision":/)
     if (line.includes('/get')) expect.ok(value !== undefined && output.includes(value), `${line} prints ${output}`)
-    if (line.includes('/v1/batch')) expect.match(output, '"results":[{"value":"1"},')
-    if (line.includes('/v1/kv?prefix=')) expect.match(output, /\/last".*"alice".*\/orders"/)
     if (line.includes(' members ')) expect.match(output, /^seventh /m)
     if (line.includes(' sim ')) expect.match(output, '1 seeds, 0 failed')
     if (line.endsWith('&')) await isReady(laptop, /--port (\d+)/.exec(line)?.[1] ?? '8080')
