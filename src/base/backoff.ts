@@ -1,4 +1,4 @@
-/** The delay after this many failures in a row, which is at least 1. */
+/** Maps a number of consecutive failures (at least 1) to a delay. */
 export type Delays = (failureCount: number) => number
 
 /** Delays that begin with `first`, and double up to `max`. */
@@ -8,7 +8,7 @@ export const doubling =
     Math.min(max, first * 2 ** Math.min(failureCount - 1, 64)) // 0 times Infinity would be NaN
 
 /**
- * Between half of a delay and all of it, so that those who failed together do not come back together.
+ * Scales a delay to 50–100 %, so that callers that failed together do not retry together.
  * @param chance a random number from 0 to 1
  */
 export const jittered = (delayMs: number, chance: number): number => (delayMs * (1 + chance)) / 2
@@ -46,7 +46,7 @@ export class Backoff {
     this.#untilMs = nowMs + jittered(this.delayMs, chance)
   }
 
-  /** Ends the present delay by this time. The next one is longer all the same. */
+  /** Ends the current delay no later than `atMs`. The next delay still grows. */
   endBy(atMs: number): void {
     this.#untilMs = Math.min(this.#untilMs, atMs)
   }

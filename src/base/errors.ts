@@ -31,7 +31,7 @@ export type KvErrorDetail =
   | { readonly code: 'operation_invalid'; readonly operation: number; readonly reason: string }
   /** The key, which is in readable form, holds a collection of this type, and so has no value to read. */
   | { readonly code: 'wrong_type'; readonly key: string; readonly type: string }
-  /** Of a watch, unless it says that it is of a subscription. */
+  /** The reader of a watch fell behind or, with `of`, the reader of a pub/sub subscription. */
   | { readonly code: 'reader_too_slow'; readonly of?: 'messages' }
   | {
       readonly code: 'client_limited'
@@ -52,7 +52,7 @@ export type KvErrorDetail =
   | { readonly code: 'change_unknown'; readonly reason: string }
   | { readonly code: 'revocation_unconfirmed'; readonly reason: string }
   | { readonly code: 'storage_failed'; readonly reason: string }
-  /** No copy of this key's value can be read. `key` is in readable form. With `cursor`, a scan goes on behind it. */
+  /** No replica can read this key's value. `key` is in readable form. With `cursor`, a scan continues after it. */
   | { readonly code: 'value_lost'; readonly key: string; readonly cursor?: string }
   /** `origin` is undefined if the web page hides its origin. */
   | { readonly code: 'origin_refused'; readonly origin: string | undefined }
@@ -125,8 +125,8 @@ export class KvError extends Error {
 }
 
 /**
- * Why a step has failed, for a message about the whole. The usual descriptions say that nothing was changed, which need
- * not hold for the whole.
+ * Describes a failed step of a larger operation. The usual descriptions say that nothing was changed, which may be
+ * false for the larger operation.
  */
 export const causeOf = (detail: KvErrorDetail): string =>
   'reason' in detail ? detail.reason : detail.code === 'stopping' ? 'this node is stopping' : describeKvError(detail)

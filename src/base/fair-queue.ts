@@ -1,9 +1,6 @@
-/**
- * Items that wait, in one first-in, first-out line for each owner. However many items an owner has, it cannot keep the
- * others waiting.
- */
+/** A round-robin queue with one FIFO queue per owner, so that no owner can starve the others. */
 export class FairQueue<Owner, Item> {
-  /** In the order of their next turns. None is empty. */
+  /** The owners' queues, in round-robin order. None is empty. */
   readonly #lines = new Map<Owner, Set<Item>>()
   #size = 0
 
@@ -36,7 +33,7 @@ export class FairQueue<Owner, Item> {
     return undefined
   }
 
-  /** The oldest item of the owner that has most. Undefined if the queue is empty. */
+  /** The oldest item of the owner that has the most items. Undefined if the queue is empty. */
   oldestOfLongest(): Item | undefined {
     let longest: ReadonlySet<Item> = new Set()
     for (const line of this.#lines.values()) if (line.size > longest.size) longest = line

@@ -8,12 +8,12 @@ const ANY_BYTE = new Uint8Array(256).fill(1)
 type Token = number | Uint8Array
 
 export class Glob {
-  /** What all matching keys begin with. */
+  /** The literal prefix of all matching keys. */
   readonly prefix: Buffer
   /** The longest run between two stars. Matching takes at most about this many steps for each byte of a key. */
   readonly searchedLength: number = 0
   readonly #tokens: Token[] = []
-  /** The position behind the last star, or 0. */
+  /** The position after the last star, or 0. */
   readonly #tailAt: number = 0
 
   /** The caller limits the pattern's length. */
@@ -49,7 +49,7 @@ export class Glob {
     return at
   }
 
-  /** Only the latest `*` is ever tried again, and what follows the last one is compared only with the key's end. */
+  /** Backtracks only to the most recent `*`. The part after the last `*` is compared only with the key's end. */
   matches(key: Uint8Array): boolean {
     const tokens = this.#tokens
     let [next, afterStar, starEnd] = [0, -1, 0]

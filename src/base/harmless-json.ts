@@ -4,7 +4,7 @@ const UNSAFE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu
 const escapeOf = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 
 /**
- * JSON that a terminal only shows. `JSON.stringify` alone leaves the control characters from U+007F on as they are, and
- * some terminals obey them.
+ * Serializes JSON that is safe to print to a terminal. `JSON.stringify` alone leaves the control characters from U+007F
+ * on as they are, and some terminals interpret them.
  */
 export const harmlessJson = (value: unknown): string => JSON.stringify(value).replace(UNSAFE, escapeOf)

@@ -42,7 +42,7 @@ export class Histogram {
 
   /**
    * Interpolates within a range, like Prometheus' `histogram_quantile`. Undefined if there are no values.
-   * @param share above 0, up to 1
+   * @param share the quantile, above 0, up to 1
    */
   quantile(share: number): number | undefined {
     let rest = share * this.count

@@ -15,7 +15,7 @@ export function keyText(key: Uint8Array): string {
 
 /**
  * 30 bits of FNV-1a, with its high bits mixed into the low ones. Large hashes and sets are stored in its order, so it
- * must not change. Texts that collide on purpose make those slower, and push each other out of a cache.
+ * must not change. Texts that collide on purpose make those slower, and evict each other from a cache.
  */
 export function textHash(text: string): number {
   let hash = 0x811c9dc5 | 0

@@ -7,9 +7,8 @@ let slab = Buffer.alloc(0)
 let usedBytes = 0
 
 /**
- * The same bytes, for a caller that keeps them for seconds. A small `Buffer` keeps its whole piece of Node's pool
- * alive, with all the requests and frames that have passed through it, and then only a full garbage collection frees
- * that. So small ones are copied to a pool of their own.
+ * Returns equal bytes that are cheap to retain for seconds. A small `Buffer` pins its entire slab of Node's buffer
+ * pool, which only a full garbage collection then frees. So small buffers are copied to a separate pool.
  */
 export function lastingBytes(bytes: Uint8Array): Uint8Array {
   if (bytes.length >= SLAB_BYTES / 2) return bytes

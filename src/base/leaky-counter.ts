@@ -1,6 +1,6 @@
 /**
- * Adds up bad time, which good time pays off. So many short faults count as much as a long one, and something that
- * fails again soon after each recovery is noticed. All amounts are in ms.
+ * A leaky bucket of fault time: unhealthy time fills it, and healthy time drains it. So many short faults count as much
+ * as a long one, and flapping is detected. All amounts are in ms.
  */
 export class LeakyCounter {
   readonly #msMax: number
@@ -8,20 +8,20 @@ export class LeakyCounter {
   #ms = 0
 
   /**
-   * @param msMax the most that can be owed, however long a fault lasts
-   * @param goodPerBad how many ms of good time pay off one ms of bad time
+   * @param msMax the counter's upper limit, however long a fault lasts
+   * @param goodPerBad how many ms of healthy time drain one ms of fault time
    */
   constructor(msMax: number, goodPerBad: number) {
     this.#msMax = msMax
     this.#goodPerBad = goodPerBad
   }
 
-  /** The bad time that is not paid off yet, from 0 to `msMax`. */
+  /** The accumulated fault time, from 0 to `msMax`. */
   get ms(): number {
     return this.#ms
   }
 
-  /** Counts the bad time up to `toMs`. Without `fromMs`, that is a duration. */
+  /** Adds the fault time from `fromMs` to `toMs`. Without `fromMs`, `toMs` is a duration. */
   add(toMs: number, fromMs = 0): void {
     this.#ms = Math.min(this.#msMax, this.#ms + toMs - fromMs)
   }

@@ -1,4 +1,4 @@
-/** Remembers the result for each object, for as long as that lives. Neither may change afterwards. */
+/** Caches the result for each argument object, for that object's lifetime. Both must be immutable. */
 export function memoized<Given extends object, Result>(compute: (given: Given) => Result): (given: Given) => Result {
   const results = new WeakMap<Given, Result>()
   return (given) => {

@@ -3,7 +3,7 @@ import type { Multiaddr, PeerId } from '../../protocols/types/index.js'
 /** Only the last part names the peer. An earlier `/p2p/…` names a relay. */
 const PEER_PART = /\/p2p\/[^/]*$/
 
-/** Removes `/p2p/ID` from a libp2p address, so that a dial accepts whichever peer answers there. */
+/** Removes `/p2p/ID` from a libp2p address, so that a dial accepts whichever peer listens there. */
 export const withoutPeer = (multiaddr: Multiaddr): Multiaddr => multiaddr.replace(PEER_PART, '') as Multiaddr
 
 /** Appends `/p2p/ID`, so that a dial accepts only this peer. An address that already names a peer stays as it is. */
@@ -17,7 +17,7 @@ const isDialableElsewhere = (multiaddr: string): boolean =>
   !isLoopbackMultiaddr(multiaddr) && !multiaddr.startsWith('/ip6/fe80:')
 
 /**
- * Those of a node's own addresses that it tells other nodes, without `/p2p/…`. They are passed on to other machines,
+ * Selects the addresses that a node announces to other nodes, without `/p2p/…`. They are passed on to other machines,
  * where a loopback address reaches another process. So a node announces loopback addresses only if it has no others.
  */
 export function addressesToTell(own: readonly Multiaddr[]): Multiaddr[] {

@@ -1,14 +1,14 @@
-/** Whether `weight` more may be taken while `held` is taken. */
+/** Whether `weight` may be acquired while `held` is already held. */
 export type SemaphoreRule = (held: number, weight: number) => boolean
 
 export interface Waiter {
-  /** Its weight has been taken for it. It may call the semaphore again. */
+  /** Called once the waiter's weight has been acquired. It may re-enter the semaphore. */
   resume(): void
 }
 
 /**
- * A weighted semaphore: counts what is held of something, such as bytes, and lets those who want more wait, first come,
- * first served. The limit is a rule, because some limits move, and users differ in who may exceed theirs.
+ * A weighted semaphore with a FIFO queue of waiters, for resources such as bytes. The limit is a predicate, because
+ * some limits change, and some may be exceeded in special cases.
  */
 export class Semaphore {
   readonly #fits: SemaphoreRule
@@ -40,7 +40,7 @@ export class Semaphore {
 
   /**
    * Takes a weight once it fits and all earlier waiters have theirs, and resumes `waiter`: perhaps before this returns.
-   * @param weight 0 for a waiter that only wants to know when to ask again
+   * @param weight 0 for a waiter that only wants to know when to retry
    */
   acquire(weight: number, waiter: Waiter): void {
     this.#waiting.push({ waiter, weight })
@@ -62,8 +62,8 @@ export class Semaphore {
   }
 
   /**
-   * Resumes the waiters that fit. To be called if the rule has become more generous by itself. A loop and not a
-   * recursion, because thousands of waiters may each release at once.
+   * Resumes the waiters that fit. Call this when the limit has risen. A loop and not a recursion, because thousands of
+   * waiters may each release at once.
    */
   wake(): void {
     if (this.#isWaking) return

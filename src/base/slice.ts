@@ -7,8 +7,8 @@ import type { BucketRange, Catalog, Epoch } from '../../protocols/types/index.js
 export interface Slice {
   readonly range: BucketRange
   /**
-   * Number of keys in each bucket of `range`, also ended and cleared ones that are still on the disk. With them, a
-   * split need not count keys.
+   * Number of keys in each bucket of `range`, including expired and cleared ones that are still on the disk. With them,
+   * a split need not count keys.
    */
   readonly keyCounts: readonly number[]
   /**
@@ -25,7 +25,7 @@ export interface Slice {
   /**
    * The epoch of the cluster map on which the last change of `range` or `sealed` was based. A log entry that is based
    * on an older map must not change these two fields. The epoch is undefined if neither has changed since the cluster
-   * was founded.
+   * was bootstrapped.
    */
   readonly mapEpoch: Epoch | undefined
   /** Absent while the partition has seen nothing but plain sets and deletes. */

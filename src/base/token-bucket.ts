@@ -1,9 +1,9 @@
 /** All amounts are tokens. */
 export interface TokenBucketOptions {
   readonly perSecond: number
-  /** What a full bucket holds. A new one is full. */
+  /** The bucket's capacity. A new bucket is full. */
   readonly burst: number
-  /** What is spent beyond this debt is forgiven. Default: no limit. */
+  /** The maximum deficit. Spending beyond it is not counted. Default: no limit. */
   readonly debtMax?: number
 }
 

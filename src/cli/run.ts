@@ -9,7 +9,7 @@ import type { Command, Context, Host } from './parsing/command.js'
 import { helpText } from './parsing/help.js'
 
 /**
- * The whole `gokeydb` command, from its arguments to its exit code.
+ * Runs the `gokeydb` command, from its arguments to its exit code.
  * @param argv the arguments after the program's name
  */
 export async function runCommandLine(argv: readonly string[], host: Host): Promise<number> {

@@ -72,7 +72,7 @@ function parseQuietly(text: string, lineCounter: LineCounter): Document.Parsed {
 }
 
 /**
- * The problems for which the `yaml` package has fixed sentences. Its other messages quote the file, and so perhaps the
+ * The errors for which the `yaml` package has fixed sentences. Its other messages quote the file, and so perhaps the
  * secret.
  */
 const FIXED_MESSAGES: readonly ErrorCode[] = [

@@ -12,7 +12,7 @@ import { hostSchema, nodeNameSchema } from './schema.js'
 /** `network.hosts`: which machine each node runs on. */
 export interface HostsRead {
   readonly at: Origin
-  /** The entries in order of appearance. An invalid address is reported as a problem, and is undefined here. */
+  /** The entries in order of appearance. An invalid address is reported as an error, and is undefined here. */
   readonly entries: ReadonlyArray<{ readonly name: Field<NodeName>; readonly address: Field<TcpAddress> | undefined }>
 }
 

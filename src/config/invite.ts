@@ -8,7 +8,7 @@ import type { KeyOverride } from './reader.js'
 /** The file in a node's data directory that keeps its invite, so that later starts know the cluster's secret. */
 export const INVITE_FILE = 'invite'
 
-/** It begins like a token, so that scanners find it in leaked files, and logs leave it out. */
+/** An invite begins like a token, so that scanners find it in leaked files, and logs leave it out. */
 const PREFIX = 'gkdb_invite.'
 const CHECKSUM_BYTES = 4
 
@@ -43,7 +43,7 @@ export function parseInvite(text: string): Invite | string {
 
 /**
  * The defaults of an invited node without a configuration file. If the cluster is on other machines, the node has to be
- * reachable from there. If it is on this machine, the usual ports and the usual directory are taken.
+ * reachable from there. If it is on this machine, the usual ports and the usual directory are already in use.
  */
 export function invitedDefaults({ multiaddrs, certificate }: Invite): KeyOverride[] {
   const defaults = multiaddrs.every(isLoopbackMultiaddr)

@@ -39,7 +39,7 @@ export type SecretSource =
   | { readonly kind: 'file'; readonly path: string }
 
 /**
- * While the cluster's secret is being changed, some peers refuse this node's secret. The fallback is what the node then
+ * While the cluster's secret is being changed, some peers reject this node's secret. The fallback is what the node then
  * tries instead.
  */
 export interface Fallback<Secret> {

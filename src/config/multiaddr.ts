@@ -30,7 +30,7 @@ export function parseTcpAddress(text: string): TcpAddressResult {
   try {
     components = multiaddr(text).getComponents()
   } catch (problem) {
-    if (!isHarmless(text)) return { ok: false, reason: 'is malformed' } // the library's message quotes a part of it
+    if (!isHarmless(text)) return { ok: false, reason: 'is malformed' } // the library's message quotes a part of the text
     return { ok: false, reason: `is malformed (${problem instanceof Error ? problem.message : String(problem)})` }
   }
   const [host, tcp, p2p, ...rest] = components

@@ -40,7 +40,7 @@ export interface NodeSettings extends CommonSettings {
   readonly groups: readonly ReplicaGroup[] | undefined
   /** The file's `cluster` section as canonical text (`clusterSignature`), or undefined if there is no file. */
   readonly signature: string | undefined
-  /** How many nodes that start alike found a cluster together (`cluster.expect`). Never with a file. */
+  /** How many identically configured nodes bootstrap a cluster together (`cluster.expect`). Never with a file. */
   readonly expectedCount?: number
 }
 
@@ -146,7 +146,7 @@ export function standaloneSettings(
 }
 
 /**
- * Reports a problem if two of the node's HTTP, Redis and libp2p ports are the same, or if an address in `listen` is
+ * Reports an error if two of the node's HTTP, Redis and libp2p ports are the same, or if an address in `listen` is
  * listed twice.
  */
 export function checkOwnPorts({ httpPort, redisPort, listen }: NodeSettings, report: Report): void {

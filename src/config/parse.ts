@@ -30,13 +30,15 @@ export interface CommonSettings {
    */
   readonly secret: Field<SecretSource> | undefined
   /**
-   * How to connect to peers that refuse `secret`: with a second secret, or without any secret. Defined only while the
+   * How to connect to peers that reject `secret`: with a second secret, or without any secret. Defined only while the
    * cluster's secret is being introduced, changed or removed.
    */
   readonly fallback: Fallback<Field<SecretSource>> | undefined
   /** Undefined if the ports for clients do not speak TLS. */
   readonly tls: TlsPaths | undefined
-  /** Nodes of an existing cluster. If any are given, the node founds none, except with `expectedCount`. */
+  /**
+   * Nodes of an existing cluster. If any are given, the node does not bootstrap a cluster, except with `expectedCount`.
+   */
   readonly join: readonly Multiaddr[]
   /** Whether the node looks for others on the local network. */
   readonly hasMdns: boolean
@@ -53,16 +55,16 @@ export interface CommonSettings {
   /** Whether clients on the node's own machine need a token too. */
   readonly requiresToken: boolean
   readonly hasAccessLog: boolean
-  /** What each client may use of a node. Undefined means no limit. */
+  /** The per-client limits of a node. Undefined means no limit. */
   readonly quota: Readonly<Record<'requestsPerSecond' | 'bytesPerSecond' | 'connectionsMax', number | undefined>>
   /** The bytes of memory that the node may use, Infinity for no limit, or undefined if not given. */
   readonly memoryBytes: number | undefined
-  /** Whether the node is a member without copies. */
+  /** Whether the node is a member without replicas. */
   readonly hasNoCopies: boolean
   readonly tuning: Tuning
 }
 
-/** A whole configuration file, checked. */
+/** A validated configuration file. */
 export interface ClusterConfig extends CommonSettings {
   readonly file: string
   /** The number of partitions: a power of two, 1–1024. Its key in the file is `cluster.nodes`, despite the name. */
@@ -74,7 +76,7 @@ export interface ClusterConfig extends CommonSettings {
   readonly groups: readonly ReplicaGroup[] | undefined
   /** Relative to the working directory. Each node stores its data in a subdirectory named after the node. */
   readonly storagePath: string
-  /** In order of appearance; the first founds the cluster. Never empty. */
+  /** In order of appearance; the first bootstraps the cluster. Never empty. */
   readonly nodes: readonly NodeAddress[]
 }
 
@@ -90,7 +92,7 @@ export type ParseResult =
   | { readonly ok: false; readonly problems: readonly ConfigProblem[]; readonly named: NodeNames | undefined }
 
 /**
- * Parses a configuration file, with overrides from the environment and flags. Reports all problems together, repairs
+ * Parses a configuration file, with overrides from the environment and flags. Reports all errors together, repairs
  * nothing, and touches no other file.
  */
 export function parseConfig(text: string, file: string, overrides: readonly KeyOverride[] = []): ParseResult {

@@ -15,14 +15,14 @@ export type Origin = Omit<ConfigProblem, 'message'>
 /** The origin for a flag or an environment variable, which has no line or column. */
 export const originOf = (source: string): Origin => ({ source, line: undefined, column: undefined })
 
-/** Takes one problem. Checking continues, so that all problems are reported together. */
+/** Records one error. Validation continues, so that all errors are reported together. */
 export type Report = (at: Origin, message: string) => void
 
 /** `file:line:column: message`, or `--flag: message`. */
 export function formatProblem({ source, line, column, message }: ConfigProblem): string {
   const text = line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
   // Names and paths are quoted as they were given (for values see `quoting.ts`), but an invite, a token and a URL's
-  // password can be recognised.
+  // password are recognised and redacted.
   return text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…').replace(/:\/\/\S*@/g, '://…@')
 }
 
@@ -32,7 +32,7 @@ function byPosition(a: ConfigProblem, b: ConfigProblem): number {
   return (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0)
 }
 
-/** A `Report` that collects problems, and returns them sorted by position. */
+/** A `Report` that collects errors, and returns them sorted by position. */
 export function gatherProblems(): { readonly report: Report; readonly problems: () => readonly ConfigProblem[] } {
   const problems: ConfigProblem[] = []
   return {

@@ -1,14 +1,14 @@
 /**
- * What a message may repeat of a configuration. Messages go to journals and log collectors, and a slip puts a secret
- * anywhere: a missing space makes it a key, and wrong indentation a part of the value above. No shape tells a secret,
- * so text is quoted only if it has the shape of something else.
+ * Patterns of configuration text that a message may quote. Messages go to journals and log collectors, and a typo can
+ * put a secret anywhere: a missing space makes it a key, and wrong indentation a part of the value above. A secret has
+ * no recognisable shape, so text is quoted only if it has the shape of something else.
  */
 const HARMLESS: readonly RegExp[] = [
-  /^.{0,5}$/, // too short to protect anything
+  /^.{0,5}$/, // too short to be a secret
   /^[a-z./_-]{1,10}$/, // a word
   /^-?(\d{1,6}(\.\d{1,3})? ?[a-z]{0,3}|Infinity)$/i, // a number, perhaps with its unit
   /^([a-z]+:\/\/)?[a-z\d*-]+((\.[a-z\d-]+)+(:\d{1,5})?|:\d{1,5})\/?$/, // a file's name, or an address without a password and a path
-  /^[a-z]+:\/\/[a-z]{1,10}\/?$/, // the same with a host such as localhost
+  /^[a-z]+:\/\/[a-z]{1,10}\/?$/, // a URL with a host such as localhost
   /^\/(ip[46]|dns[46]?|dnsaddr)\/[a-z\d.:-]+(\/(tcp|udp)\/\d{1,6})?(\/p2p\/\w+)?$/ // a multiaddr
 ]
 

@@ -33,7 +33,7 @@ export interface KeyOverride {
 
 /**
  * Reads the keys of one YAML mapping. Checks every given value, even if a source with a higher rank overrides it.
- * `finish` reports as unknown every key that the caller never asked for.
+ * `finish` reports as unknown every key that the caller never read.
  */
 export class MappingReader {
   readonly at: Origin
@@ -51,7 +51,7 @@ export class MappingReader {
     this.#overrides = overrides
     const empty = located.kind === 'scalar' && (located.value === null || located.value === undefined)
     if (located.kind !== 'mapping' && !empty) {
-      // It may be the secret's file.
+      // A lone scalar is not quoted, because the file may be the secret file.
       const found = name === '' && located.kind === 'scalar' ? 'a single value' : show(toPlain(located))
       report(located.at, `${name === '' ? 'the file' : name} must be a mapping of keys, found ${found}`)
     }

@@ -154,7 +154,7 @@ const ORIGIN_MESSAGE =
 
 /**
  * The origin of a web page, as browsers write it in the `Origin` header: scheme, host and port, without a path. A "*"
- * within a host is refused, because it would not work as a wildcard.
+ * within a host is rejected, because it would not work as a wildcard.
  */
 export const originSchema: ValueSchema<string> = v.pipe(
   v.string(ORIGIN_MESSAGE),

@@ -6,7 +6,7 @@ import { SECRET_SIZE_MAX } from './schema.js'
 /**
  * Returns the cluster's secret, either from the configuration itself or from the secret file. One line break at the end
  * of that file is removed. Returns undefined if no secret is configured. If the file is unreadable or invalid, reports
- * the problem and also returns undefined.
+ * the error and also returns undefined.
  */
 export function readSecret(
   source: Field<SecretSource> | undefined,

@@ -109,7 +109,7 @@ export const SETTINGS = {
     usedAs: 'partitions',
     option: 'partitions',
     ...number(partitionsSchema),
-    /** Applies only to a cluster that is founded without a file, because a file must set this key. */
+    /** Applies only to a cluster that is bootstrapped without a file, because a file must set this key. */
     default: 16,
     comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
   },
@@ -136,7 +136,7 @@ export const SETTINGS = {
     usedAs: 'fallback',
     ...text(textSchema),
     comment:
-      'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/how-to/the-secret.md. Default: none.'
+      'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/how-to/secret-rotation.md. Default: none.'
   },
   'cluster.fallback_without_secret': {
     usedIn: 'src/net/transport/transport.ts',
@@ -285,7 +285,7 @@ export const SETTINGS = {
     usedAs: 'hasMdns',
     ...boolean,
     comment:
-      'With true, the node also looks for nodes with its secret on the local network, and its peer port listens at 0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/find-each-other.md). Default false.'
+      'With true, the node also looks for nodes with its secret on the local network, and its peer port listens at 0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/discovery.md). Default false.'
   },
   'network.announce': {
     usedIn: 'src/net/transport/transport.ts',
@@ -313,7 +313,7 @@ export const SETTINGS = {
     usedAs: 'drainMs',
     ...text(durationMs(DRAIN_MINUTES_MAX)),
     default: DRAIN_SECONDS * 1000,
-    comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/how-to/behind-a-proxy.md.`
+    comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/how-to/reverse-proxy.md.`
   },
   'network.tls.cert': {
     usedIn: 'src/program/client-ports.ts',

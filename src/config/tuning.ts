@@ -11,7 +11,7 @@ export const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (lette
 const HEARTBEATS_PER_ELECTION_MIN = 3
 
 /**
- * A dead member must be remembered for at least this many syncs (exchanges of the whole member list). If a node forgot
+ * A dead member must be remembered for at least this many syncs (exchanges of the full member list). If a node forgot
  * it too early, gossip from nodes that have not yet heard of the death would bring the member back (foca #19).
  */
 const SYNCS_PER_REMEMBERED_MIN = 10

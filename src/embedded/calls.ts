@@ -11,11 +11,13 @@ import {
 import type { RequestOptions } from '../client/database/index.js'
 import type { Call, Command } from './messages.js'
 
-/** The worker gets calls of so many bytes at once, or a single larger one. Others wait on the host. */
+/** The maximum bytes of calls in flight to the worker, except for a single larger call. Others wait on the host. */
 const IN_FLIGHT_BYTES_MAX = 4 * 1024 * 1024
-/** What a call counts at least. That allows 1,024 at once: half of what a node with the least memory takes. */
+/**
+ * The minimum size charged for a call. That allows 1,024 in flight: half of what a node with the least memory accepts.
+ */
 const CALL_BYTES = 4096
-/** What a scan counts, for its page. */
+/** The size charged for a scan, to cover its page. */
 const SCAN_BYTES = 256 * 1024
 
 interface PendingCall {
@@ -26,12 +28,12 @@ interface PendingCall {
   readonly resolve: (result: unknown) => void
   readonly reject: (error: GoKeyDbError) => void
   readonly stopListening: () => void
-  /** Set while it waits for room. */
+  /** Set while the call is queued. */
   waiting: { readonly sinceMs: number; stopTimer: () => void } | undefined
   isSent: boolean
 }
 
-/** The calls of a host that are not answered yet: those that the worker has, and a queue of the rest. */
+/** The host's pending calls: those in flight to the worker, and a queue of the rest. */
 export class Calls {
   readonly #send: (command: Command) => void
   readonly #onIdle: () => void
@@ -51,7 +53,7 @@ export class Calls {
     return this.#pending.size === 0
   }
 
-  /** An id that no call has. */
+  /** Allocates an unused id. */
   takeId(): number {
     return this.#nextId++
   }
@@ -93,7 +95,7 @@ export class Calls {
     this.#take(id)?.reject(error)
   }
 
-  /** The worker is gone. `error` has the outcome `unchanged`. */
+  /** Rejects all calls after the worker has exited. `error` has the outcome `unchanged`. */
   failAll(error: GoKeyDbError): void {
     this.#nextSentId = this.#nextId
     const unknown = new GoKeyDbError(`${error.message}; the write may or may not take effect`, {
@@ -119,7 +121,7 @@ export class Calls {
   #sendWhatFits(): void {
     for (; this.#nextSentId < this.#nextId && this.#inFlightBytes < IN_FLIGHT_BYTES_MAX; this.#nextSentId++) {
       const pending = this.#pending.get(this.#nextSentId)
-      // One whose time is over is left to its timer.
+      // A call that has timed out is rejected by its timer.
       if (pending === undefined || this.#leftMs(pending) <= 0) continue
       const { id, call, options } = pending
       const timeoutMs = Math.max(1, Math.ceil(this.#leftMs(pending)))

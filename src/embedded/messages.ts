@@ -1,4 +1,7 @@
-/** What the host and the worker (`src/program/worker.ts`) tell each other. Each message is a list of these. */
+/**
+ * The protocol between the host and the worker (`src/program/worker.ts`). Each posted message is a list of commands or
+ * notices.
+ */
 import { afterTick } from '../client/database/index.js'
 import type {
   Addresses,
@@ -21,7 +24,7 @@ export interface ThreadData {
   readonly settings: Readonly<Record<string, unknown>>
   readonly hasLogger: boolean
   readonly canBeCut: boolean
-  /** The reading of `OpenOptions.clock`. */
+  /** The current time of `OpenOptions.clock`. */
   readonly testTimeMs: number | undefined
 }
 
@@ -56,7 +59,7 @@ export type Command =
   | { readonly kind: 'cancel'; readonly id: number }
   /** The host has read events of this size, so the watch or subscription may send as much again. */
   | { readonly kind: 'credit'; readonly id: number; readonly sizeBytes: number }
-  /** The same for one line of the log. */
+  /** The host has consumed one log line, so the worker may send another. */
   | { readonly kind: 'logged' }
   /** Stops the node, and ends the thread. A node that is not ready yet says why. */
   | { readonly kind: 'close' }
@@ -66,7 +69,7 @@ export type Command =
 export type Notice =
   | { readonly kind: 'ready'; readonly addresses: Addresses }
   | { readonly kind: 'answer'; readonly id: number; readonly result: unknown }
-  /** Of a call, or as the end of a watch or a subscription. */
+  /** A call has failed, or a watch or subscription has ended. */
   | { readonly kind: 'failed'; readonly id: number; readonly failure: Failure }
   | {
       readonly kind: 'event'
@@ -79,7 +82,7 @@ export type Notice =
   /** Why the thread is about to end. */
   | { readonly kind: 'ending'; readonly failure: Failure }
 
-/** Joins the items of one tick into one message. `flush` posts them at once. */
+/** Batches the items of one tick into one message. `flush` posts them at once. */
 export function batching<Item>(port: { postMessage(items: Item[]): void }): {
   readonly send: (item: Item) => void
   readonly flush: () => void

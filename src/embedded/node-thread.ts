@@ -27,7 +27,7 @@ import { follow } from './test-clock.js'
 import type { TestClock } from './test-clock.js'
 import type { Logger, OpenOptions } from './options.js'
 
-/** A stop's own steps have limits that add up to 9 s. A thread that fails to open and takes longer is terminated. */
+/** The timeouts of the shutdown steps add up to 9 s. A thread that fails to open and takes longer is terminated. */
 const GIVE_UP_MS_MAX = 10_000
 
 /** The notices of one watch or subscription that have not been read. The worker's credit bounds them. */
@@ -56,7 +56,7 @@ export async function startThread(options?: OpenOptions, faults?: { readonly can
   return thread
 }
 
-/** The bundle comes first, as in `src/main.ts`. In an application's CommonJS bundle, `import.meta` has no `url`. */
+/** Prefers the bundle, as in `src/main.ts`. In an application's CommonJS bundle, `import.meta` has no `url`. */
 function workerFile(): URL {
   for (const path of ['../../bundle/worker.js', '../program/worker.js']) {
     const file = URL.canParse(path, import.meta.url) ? new URL(path, import.meta.url) : undefined
@@ -120,7 +120,7 @@ export class NodeThread implements Backend {
     worker.on('error', (error) => {
       this.#end ??= this.#crash(messageOf(error), error)
     })
-    // Calls fail only now, so that whoever sees that can open the directory again.
+    // Calls fail only after the thread has exited, so that a caller who sees the error can reopen the directory.
     this.#exited = new Promise((resolve) => {
       worker.once('exit', () => {
         const error = (this.#end ??= this.#isClosing ? closedError() : this.#crash('its thread has ended'))
@@ -188,7 +188,7 @@ export class NodeThread implements Backend {
     if (this.#end !== undefined) throw this.#end
     const id = this.#calls.takeId()
     const inbox: Inbox = { events: [], error: undefined, wake: () => {} }
-    // Also at the abort, because the reader may never ask for the next event.
+    // Also runs on abort, because the reader may never request the next event.
     const cancel = (): void => {
       if (this.#streams.has(id)) this.#send({ kind: 'cancel', id })
       this.#endStream(id, undefined)
@@ -228,14 +228,14 @@ export class NodeThread implements Backend {
   async kill(): Promise<void> {
     this.#end ??= this.#crash('it was killed')
     this.#reference()
-    // `terminate` is the last resort (`docs/internals/measured.md`, "A terminated thread can abort the process").
+    // `terminate` is the last resort (`docs/internals/measurements.md`, "A terminated thread can abort the process").
     this.#send({ kind: 'kill' })
     const stopTimer = after(GIVE_UP_MS_MAX, () => void this.#worker.terminate())
     await this.#exited
     stopTimer()
   }
 
-  /** Cuts the node off from all others, or heals that. Needs `canBeCut`. */
+  /** Isolates the node from all others, or reconnects it. Needs `canBeCut`. */
   async setCut(isCut: boolean): Promise<void> {
     await this.#call({ method: 'setCut', isCut }, {})
   }

@@ -11,8 +11,8 @@ import {
 import { TestClock } from './test-clock.js'
 
 /**
- * Takes a node's log. `console` and winston fit as they are. pino takes the fields first, so give it
- * `{ info: (message, fields) => log.info(fields, message), … }`. What a method throws is ignored.
+ * Receives a node's log. `console` and winston fit as they are. pino takes the fields first, so give it `{ info:
+ * (message, fields) => log.info(fields, message), … }`. Exceptions from its methods are ignored.
  */
 export type Logger = Readonly<
   Record<'debug' | 'info' | 'warn' | 'error', (message: string, fields: Record<string, unknown>) => unknown>
@@ -20,13 +20,13 @@ export type Logger = Readonly<
 
 /** As for a `Worker` of Node.js, in MiB. A node that exceeds them crashes, and the process lives on. */
 export interface ResourceLimits {
-  /** The main heap. If the process has `--max-old-space-size`, that holds instead. */
+  /** The main heap, at least 16 MiB. The process's `--max-old-space-size` overrides this. */
   readonly maxOldGenerationSizeMb?: number | undefined
-  /** The heap for new objects. */
+  /** The heap for new objects, at least 16 MiB. */
   readonly maxYoungGenerationSizeMb?: number | undefined
-  /** Compiled code. */
+  /** The space for compiled code, 16 to 2,048 MiB. */
   readonly codeRangeSizeMb?: number | undefined
-  /** The stack. */
+  /** The stack size, 1 to 256 MiB. */
   readonly stackSizeMb?: number | undefined
 }
 
@@ -34,7 +34,7 @@ export interface ResourceLimits {
 export interface TlsFiles {
   /** The certificate, followed by those of its issuers. */
   readonly cert: string
-  /** Its private key. */
+  /** The certificate's private key. */
   readonly key: string
   /** The authorities whose certificates clients may present. */
   readonly ca?: string | undefined
@@ -42,33 +42,37 @@ export interface TlsFiles {
 
 /** The section `tuning` of `config.yaml`, which gives each number's range and effects. */
 export interface TuningOptions {
-  /** How often a master tells its slaves that it is alive. Default 100. */
+  /** The interval of a master's Raft heartbeats, in ms. Default 100. */
   readonly heartbeatMs?: number | undefined
-  /** How long a slave waits for its master before it begins an election. Default 1,000. */
+  /** How long a slave waits for its master before it starts a Raft election, in ms. Default 1,000. */
   readonly electionTimeoutMs?: number | undefined
-  /** Above 0, masters answer reads from a lease, and rely on clocks that drift no more than this. Default 0. */
+  /**
+   * Above 0, masters serve reads from a lease, and rely on clocks that drift no more than this percentage. Default 0.
+   */
   readonly clockDriftPercentMax?: number | undefined
-  /** How often a node probes a member. Default 1,000. */
+  /** The interval between SWIM probes, in ms. Default 1,000. */
   readonly probeIntervalMs?: number | undefined
-  /** How long it waits for the answer before it asks others to probe. Default 500. */
+  /** How long a node waits for a probe's ack before it probes indirectly, in ms. Default 500. */
   readonly probeTimeoutMs?: number | undefined
-  /** How often it exchanges the whole list of members with another. Default 30,000. */
+  /** How often a node exchanges the full member list with a peer, in ms. Default 30,000. */
   readonly syncIntervalMs?: number | undefined
-  /** How often it tries to reach a dead member. Default 10,000. */
+  /** How often a node tries to reach a dead member, in ms. Default 10,000. */
   readonly reconnectIntervalMs?: number | undefined
-  /** How long it remembers a dead member. Default: a day. */
+  /** How long a node remembers a dead member, in ms. Default: a day. */
   readonly deadRememberedMs?: number | undefined
-  /** How long a member may be dead before its replicas are made anew on others. Default 300,000. */
+  /** How long a member may be dead before its replicas are rebuilt on others, in ms. Default 300,000. */
   readonly replaceAfterMs?: number | undefined
-  /** The deadline of requests at the client ports. Default 5,000. */
+  /** The default deadline of requests at the client ports, in ms. Default 5,000. */
   readonly timeoutMsDefault?: number | undefined
   /** How many requests the node works on at once. Default: 10,000, or fewer to fit `memory`. */
   readonly requestsMax?: number | undefined
-  /** How much log is kept for replicas that are behind. Default 64 MiB. */
+  /** How many bytes of Raft log are kept for lagging replicas. Default 64 MiB. */
   readonly logRetainBytes?: number | undefined
-  /** How much history is kept for watches that continue. Default 256 MiB. */
+  /** How many bytes of history are kept so that watches can resume. Default 256 MiB. */
   readonly historyBytes?: number | undefined
-  /** How often all data is read to find damage, and compared with the other replicas. Default: a day; 0 is never. */
+  /**
+   * How often all data is read to find damage, and compared with the other replicas, in ms. Default: a day; 0 is never.
+   */
   readonly scrubIntervalMs?: number | undefined
 }
 
@@ -92,7 +96,7 @@ export interface OpenOptions {
   readonly p2pPort?: number | undefined
   /**
    * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`, or `copies: false`. A node that has any
-   * never founds a cluster without `expect`.
+   * never bootstraps a cluster without `expect`.
    */
   readonly join?: string | readonly string[] | undefined
   /**
@@ -102,30 +106,34 @@ export interface OpenOptions {
   readonly mdns?: boolean | undefined
   /**
    * Lets all instances start with the same options. A node joins the cluster that it finds. If there is none, the nodes
-   * found one once this many have met, 1 to 100, and `open` waits for that. Ignored once `path` has a cluster.
+   * bootstrap one once this many have discovered each other, 1 to 100, and `open` waits for that. Ignored once `path`
+   * has a cluster.
    */
   readonly expect?: number | undefined
   /**
-   * With false, this node is a member without copies, for applications that come and go: it passes requests on to the
+   * With false, this node is a member without replicas, for applications that come and go: it forwards requests to the
    * cluster of `join` or `mdns`, stores nothing, and may vanish at any time. It needs neither `path` nor `listen`.
    * Default true.
    */
   readonly copies?: boolean | undefined
-  /** The addresses that other nodes are told, if not those of `listen`, as behind NAT. */
+  /** The addresses advertised to other nodes, if not those of `listen`, as behind NAT. */
   readonly announce?: string | readonly string[] | undefined
   /**
    * The `HOST:PORT` at which clients reach this node's HTTP port, if not where it listens, as behind a port mapping.
    */
   readonly clientAddress?: string | undefined
-  /** The rack or data centre of this node. The copies of each partition are spread over the zones. Default: none. */
+  /** The rack or data centre of this node. The replicas of each partition are spread over the zones. Default: none. */
   readonly zone?: string | undefined
-  /** Keeps the masters in this zone, as far as it has copies. The zone that most members name counts. Default: none. */
+  /** Keeps the masters in this zone, as far as it has replicas. The zone that most members name wins. Default: none. */
   readonly preferZone?: string | undefined
-  /** Only nodes that know it can connect. Without one, anybody who reaches `listen` can read and write. */
+  /**
+   * The cluster's shared secret. Only nodes that know it can connect. Without one, anybody who reaches `listen` can
+   * read and write.
+   */
   readonly secret?: string
   /** Instead of `secret`: a file that holds it. */
   readonly secretFile?: string
-  /** For nodes that refuse `secret`, while you change it. */
+  /** A second secret for nodes that reject `secret`, during a rotation. */
   readonly fallbackSecret?: string | undefined
   /** Instead of `fallbackSecret`: a file that holds it. */
   readonly fallbackSecretFile?: string | undefined
@@ -133,17 +141,17 @@ export interface OpenOptions {
   readonly fallbackWithoutSecret?: boolean | undefined
   /** The name of a new cluster. Default `gokeydb`. */
   readonly clusterName?: string | undefined
-  /** The partitions of a new cluster: a power of two up to 1,024. Default 16, or 1 in memory. */
+  /** The partition count of a new cluster: a power of two up to 1,024. Default 16, or 1 in memory. */
   readonly partitions?: number | undefined
-  /** The replicas of each partition of a new cluster. Default 3. */
+  /** The replication factor of a new cluster. Default 3. */
   readonly replicas?: number | undefined
   /**
    * The memory for which caches, buffers and queues are sized: bytes, or a text such as `1GiB`. At least 256 MiB.
    * Default 512 MiB. For a hard limit see `resourceLimits`. A store in memory holds data of up to a quarter of this, or
-   * of the heap's limit if that is lower, and then refuses new values with `disk_full`.
+   * of the heap's limit if that is lower, and then rejects new values with `disk_full`.
    */
   readonly memory?: number | string | undefined
-  /** A port for HTTP and Redis clients, and the web page. 0 picks a free one; see `db.url`. Default: none. */
+  /** A port for HTTP and Redis clients, and the web UI. 0 picks a free one; see `db.url`. Default: none. */
   readonly port?: number | undefined
   /** A port for Redis clients only. 0 picks a free one; see `db.redisUrl`. Default: none. */
   readonly redisPort?: number | undefined
@@ -163,13 +171,13 @@ export interface OpenOptions {
   readonly insecure?: boolean | undefined
   /** Logs each request at the ports, without keys and values. */
   readonly accessLog?: boolean | undefined
-  /** The requests that each client may make at the ports. Default: no limit. */
+  /** The request rate limit of each client at the ports. Default: no limit. */
   readonly clientRequestsPerSecond?: number | undefined
-  /** The bytes that each client may send and receive there. Default: no limit. */
+  /** The bytes per second that each client may send and receive at the ports. Default: no limit. */
   readonly clientBytesPerSecond?: number | undefined
-  /** The connections that each client may have there. Default: no limit. */
+  /** The maximum number of connections of each client. Default: no limit. */
   readonly clientConnectionsMax?: number | undefined
-  /** For how many ms `close` keeps the ports serving while `/readyz` answers 503. Default 0. */
+  /** For how many ms `close` keeps the ports serving while `/readyz` returns 503. Default 0. */
   readonly drain?: number | undefined
   /**
    * Makes `close` first move this node's replicas to other members and leave the cluster, like `db.leave`. For
@@ -180,13 +188,13 @@ export interface OpenOptions {
   /** Timeouts and sizes that few need to change. */
   readonly tuning?: TuningOptions | undefined
   /**
-   * Without one, nothing is logged. While 1,000 lines wait for your thread, further ones are dropped, and the next says
-   * how many in `linesLost`.
+   * Receives the node's log. Without a logger, nothing is logged. While 1,000 lines wait for your thread, further ones
+   * are dropped, and the next says how many in `linesLost`.
    */
   readonly logger?: Logger | undefined
   /** The lowest level that `logger` gets. Default `info`. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent' | undefined
-  /** Gives up opening. It has no effect once `open` has resolved. */
+  /** Makes `open` reject with `aborted`. It has no effect once `open` has resolved. */
   readonly signal?: AbortSignal | undefined
   /** How long to wait until the node is ready, in ms, or Infinity. Default 60,000. */
   readonly timeout?: number | undefined
@@ -200,7 +208,7 @@ export interface OpenOptions {
 export const HOST_OPTIONS = ['logger', 'signal', 'timeout', 'resourceLimits', 'clock'] as const
 
 const LIMITS = ['maxOldGenerationSizeMb', 'maxYoungGenerationSizeMb', 'codeRangeSizeMb', 'stackSizeMb'] as const
-/** Time for the other members of a cluster to be started too, and for a new one to get its copies. */
+/** Time for the other members of a cluster to be started too, and for a new one to get its replicas. */
 const OPEN_TIMEOUT_MS_DEFAULT = 60_000
 
 interface CheckedOptions {
@@ -267,7 +275,7 @@ function copyOf(name: string, value: unknown): unknown {
   try {
     return structuredClone(value)
   } catch {
-    // The error is no cause, because it quotes the value, which may be a secret.
+    // The original error is not attached as `cause`, because it quotes the value, which may be a secret.
     throw invalidArgument(`options.${name}`, 'must be plain data, such as a string or a number')
   }
 }

@@ -1,13 +1,13 @@
 import { TIME_MS_MAX } from '../../protocols/kv/limits.js'
 import { checkWhole } from '../client/database/index.js'
 
-/** Gives a store the time, and resolves when it has it. */
+/** Sets a store's time, and resolves once the store has applied it. */
 type Follower = (timeMs: number) => Promise<void>
 
 const followers = new WeakMap<TestClock, Set<Follower>>()
 
 /**
- * The time of stores in memory, for tests. It stands still until it is advanced.
+ * A manual clock for tests of in-memory stores. It stands still until it is advanced.
  *
  * ```ts
  * const clock = new TestClock()
@@ -17,14 +17,14 @@ const followers = new WeakMap<TestClock, Set<Follower>>()
  * await db.get('code') // undefined
  * ```
  *
- * Keys, locks and tokens expire by it. Timeouts, and the renewals of locks, go on in real time. One clock can serve
+ * Keys, locks and tokens expire by it. Timeouts, and the renewals of locks, run in real time. One clock can serve
  * several stores.
  */
 export class TestClock {
   #timeMs: number
 
   /**
-   * @param startMs in whole ms since 1970. Default: `Date.now()`
+   * @param startMs Unix time in ms, an integer. Default: `Date.now()`
    * @throws {GoKeyDbError} `invalid_argument`
    */
   constructor(startMs: number = Date.now()) {
@@ -32,14 +32,14 @@ export class TestClock {
     followers.set(this, new Set())
   }
 
-  /** The time, in ms since 1970. */
+  /** The clock's time, as Unix time in ms. */
   now(): number {
     return this.#timeMs
   }
 
   /**
-   * Moves the time forward by `ms` whole milliseconds. Once this resolves, no read finds a key that has expired, and
-   * the events for watches are on their way.
+   * Moves the time forward by `ms`, an integer number of milliseconds. Once this resolves, no read finds a key that has
+   * expired, and the events for watches are on their way.
    * @throws {GoKeyDbError} `invalid_argument`
    */
   async advance(ms: number): Promise<void> {

@@ -1,15 +1,23 @@
 import { LimitError, STEP_WORK_MAX } from '../core/programs/index.js'
 import type { Work } from '../core/programs/index.js'
 
-/** What is counted, in µs: a value that passes between Lua and JavaScript, a byte of it or of a copy, an error. */
+/**
+ * Estimated costs in µs: a value passed between Lua and JavaScript, a byte of such a value, a copied byte, and an
+ * error.
+ */
 export const COST = { value: 0.05, byte: 1 / 256, copiedByte: 1 / 4096, error: 2 } as const
 /** The interpreter reports after this many steps, which count as this many µs. */
 export const SLICE = { steps: 16_384, work: 20 } as const
 /** The stopwatch is read after this much counted work. */
 const TIMED_WORK = 100
-/** Such a stretch costs at most this many times its count, so a pause of the whole process ends no short script. */
+/**
+ * The time between two stopwatch readings is charged at no more than this multiple of its counted work, so that a
+ * process pause does not abort a short script.
+ */
 const SLOWNESS_MAX = 40
-/** After this much work, all time counts. On a busy machine, the script would otherwise run for seconds. */
+/**
+ * After this much work, elapsed time is charged in full. On a busy machine, the script would otherwise run for seconds.
+ */
 const SHORT_WORK_MAX = 50_000
 
 /** Charges a script's time to the work of its step. */
@@ -37,7 +45,10 @@ export class Budget {
     if (work.left < 0) throw new LimitError('the script runs too long', 'let it do less in one call', 'time')
   }
 
-  /** Also for the end of a script: a transaction may have thousands that are too short to be timed before. */
+  /**
+   * Charges the elapsed time. Also called when a script ends, because a transaction may have thousands of scripts that
+   * are too short to reach a stopwatch reading.
+   */
   chargeTime(): void {
     const work = this.#work
     const counted = work.spent - this.#timedWork

@@ -8,10 +8,10 @@ import { Run } from './run.js'
 import { sourceOf } from './shebang.js'
 import type { Source } from './shebang.js'
 
-/** Beyond this, the texts that were not used for longest are forgotten. Those of one program take less than half. */
+/** The size of the LRU cache of script sources. The scripts of one program take less than half of it. */
 const TEXT_BYTES_MAX = 16 * 2 ** 20
 const TEXT_OVERHEAD_BYTES = 128
-/** What it takes to start an interpreter, in µs. */
+/** The cost of starting an interpreter, in µs. */
 const START_WORK = 3000
 
 const keptBytes = ({ body }: Source): number => TEXT_OVERHEAD_BYTES + body.length
@@ -19,7 +19,7 @@ const keptBytes = ({ body }: Source): number => TEXT_OVERHEAD_BYTES + body.lengt
 /** Runs scripts in Lua 5.1. It loads nothing until the first one. */
 export class LuaEngine implements ScriptEngine {
   readonly #stopwatch: (() => number) | undefined
-  /** By SHA-1, in the order of their last use. */
+  /** Script sources by SHA-1, in LRU order. */
   readonly #sources = new Map<string, Source>()
   #sourceBytes = 0
   #interpreter: Interpreter | undefined
@@ -50,7 +50,10 @@ export class LuaEngine implements ScriptEngine {
     }
   }
 
-  /** Each check is followed by a rest of its own length, so that many do not keep the node from its heartbeats. */
+  /**
+   * Checks that a script compiles. Each check is followed by an equally long pause, so that many checks do not delay
+   * heartbeats.
+   */
   check(text: ByteString, done: (error: ByteString | undefined) => void): void {
     this.#checks = this.#checks.then(() => {
       const work = new Work()
@@ -94,7 +97,7 @@ export class LuaEngine implements ScriptEngine {
       budget.chargeTime()
       return result
     } catch (error) {
-      // The stack of the process is full, or Lua has left its memory.
+      // The native stack has overflowed, or Lua has accessed memory out of bounds.
       if (error instanceof RangeError || error instanceof WebAssembly.RuntimeError)
         throw new LimitError(
           `the script has stopped the interpreter (${error.message})`,

@@ -11,18 +11,18 @@ import { Stack } from './stack.js'
 
 /** An interpreter is replaced once it has compiled this much text, or needed this much memory, which never shrinks. */
 const WORN_BYTES = { compiled: 4 * 2 ** 20, memory: 32 * 2 ** 20 } as const
-/** What earlier scripts may take of the next one's memory. */
+/** The most memory that earlier scripts may still occupy when the next one starts. */
 const LEFT_BYTES_MAX = 8 * 2 ** 20
-/** What a compiled script counts as besides its text. */
+/** The bytes charged for a compiled script in addition to its text. */
 const SCRIPT_OVERHEAD_BYTES = 512
 const SOURCE = '@user_script'
-/** What stays on the stack between scripts. */
+/** The stack indexes of the two functions that stay on the Lua stack between scripts. */
 const [PREPARE, ON_ERROR] = [1, 2]
 
 /** A Lua state with the scripts that it has compiled. If a method throws, it must not be used again. */
 export class Interpreter {
   readonly #lua: Stack
-  /** By SHA-1, their places in Lua's registry. */
+  /** The references of compiled scripts in Lua's registry, by SHA-1. */
   readonly #compiled = new Map<string, number>()
   #compiledBytes = 0
   #run: Run | undefined
@@ -35,7 +35,7 @@ export class Interpreter {
   }
 
   /**
-   * Frees what scripts have left, if that is much. Lua by itself waits until its memory has doubled.
+   * Collects garbage if scripts have left much of it. Lua by itself waits until its memory has doubled.
    * @returns false if the interpreter has to be replaced instead
    */
   tidy(): boolean {
@@ -48,7 +48,7 @@ export class Interpreter {
     lua.pushCopy(PREPARE)
     c.lua_call(state, 0, 0)
     c.lua_gc(state, GC.collect, 0)
-    // With more, it would soon have to be done again.
+    // With more live memory, another collection would soon be needed.
     return this.#usedBytes <= LEFT_BYTES_MAX / 2
   }
 
@@ -91,7 +91,7 @@ export class Interpreter {
     return reply
   }
 
-  /** Pushes the compiled script. @returns the error, if there is none */
+  /** Pushes the compiled script. @returns the error, if the text does not compile */
   #load(text: ByteString): ByteString | undefined {
     if (this.#lua.load(text, SOURCE)) return undefined
     const error = `ERR Error compiling script (new function): ${this.#lua.string(-1)}`
@@ -100,7 +100,7 @@ export class Interpreter {
   }
 }
 
-/** Runs where an error is raised that the script does not catch, while its line is still known. */
+/** The error handler for uncaught errors. Runs before the stack unwinds, while the line number is still known. */
 function noteError(lua: Stack, run: Run): number {
   const type = lua.type(1)
   const other = type === TYPE.boolean ? String(lua.isTrue(1)) : lua.typeName(1)

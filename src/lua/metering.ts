@@ -1,6 +1,6 @@
 /**
  * Makes a WebAssembly module count its steps, so that any of its code can be stopped
- * (https://webassembly.github.io/spec/core/binary/). It knows the instructions of WebAssembly 1.0, and refuses others.
+ * (https://webassembly.github.io/spec/core/binary/). It knows the instructions of WebAssembly 1.0, and rejects others.
  */
 
 const SECTION = { import: 2, global: 6, code: 10 } as const
@@ -39,7 +39,7 @@ class Reader {
     return this.bytes.readUInt8(this.at++)
   }
 
-  /** In LEB128. */
+  /** Reads an LEB128 number. */
   number(): number {
     let number = 0
     for (let factor = 1; ; factor *= 128) {
@@ -49,13 +49,13 @@ class Reader {
     }
   }
 
-  /** Bytes that follow their length. */
+  /** Reads length-prefixed bytes. */
   sized(): Buffer {
     const length = this.number()
     return this.bytes.subarray(this.at, (this.at += length))
   }
 
-  /** What has not been read. */
+  /** Returns the unread bytes. */
   rest(): Buffer {
     return this.bytes.subarray(this.at)
   }

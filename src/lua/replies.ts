@@ -8,9 +8,9 @@ import type { Stack } from './stack.js'
 
 /** Tables are nested at most this deep in a reply. One that contains itself would have no end. */
 const DEPTH_MAX = 200
-/** What it will take to encode an element of a reply, in µs. */
+/** The cost of encoding one element of a reply, in µs. */
 const ENCODING_WORK = 0.2
-/** The same for each byte of a text from which line breaks have to be removed. */
+/** The cost in µs per byte of removing line breaks from a text. */
 const LINE_BYTE_WORK = 0.05
 
 export function pushList(lua: Stack, replies: readonly Reply[], protocol: Protocol): void {
@@ -50,7 +50,7 @@ export function pushReply(lua: Stack, reply: Reply, protocol: Protocol): unknown
   return lua.setField()
 }
 
-/** The reply that the value at an index from the bottom stands for. */
+/** Converts the Lua value at an absolute stack index to a reply. */
 export function replyAt(lua: Stack, index: number, protocol: Protocol, depth = 0): Reply {
   lua.machine.spend(ENCODING_WORK)
   switch (lua.type(index)) {
@@ -69,7 +69,7 @@ export function replyAt(lua: Stack, index: number, protocol: Protocol, depth = 0
   }
 }
 
-/** As x86 converts it: what does not fit becomes the lowest integer. */
+/** Converts a double to an integer as x86 does: an out-of-range value becomes the lowest integer. */
 export function integerOf(number: number): number | bigint {
   const whole = Math.trunc(number) + 0
   return Number.isSafeInteger(whole) ? whole : Math.abs(whole) < 2 ** 63 ? BigInt(whole) : INTEGER_MIN
@@ -99,7 +99,10 @@ function tableReply(lua: Stack, table: number, inner: (index: number) => Reply):
   return replies
 }
 
-/** Undefined for an array. It leaves values on the stack. */
+/**
+ * Converts a table with a special field, such as `err` or `ok`. Returns undefined for a plain array. Leaves values on
+ * the stack.
+ */
 function specialReply(lua: Stack, table: number, inner: (index: number) => Reply): Reply | undefined {
   const error = textField(lua, table, 'err')
   if (error !== undefined) return errorReply(asLine(lua, error))

@@ -1,11 +1,11 @@
 import type { Protocol, ScriptCall } from '../core/programs/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 
-/** All that a script can change outside Lua's memory. It lasts for one run, so no script sees that of another. */
+/** The state that a script can change outside Lua's memory. It lasts for one run, so scripts never share it. */
 export class Run {
   readonly call: ScriptCall
   readonly isReadOnly: boolean
-  /** As `redis.setresp` has chosen. */
+  /** The RESP version chosen with `redis.setresp`. */
   protocol: Protocol = 2
   /** The state of `math.random`, once it is used. */
   random: bigint | undefined
@@ -13,7 +13,7 @@ export class Run {
   json: Map<string, number | boolean> | undefined
   /** The error that has ended the script, as its client gets it. */
   error: ByteString | undefined
-  /** What a command has thrown. */
+  /** The exception that a Redis command has thrown during the script. */
   interruption: { readonly thrown: unknown } | undefined
 
   constructor(call: ScriptCall, isReadOnly: boolean) {

@@ -13,7 +13,7 @@ import type { LuaFunction, Stack } from './stack.js'
 export const SANDBOX_SOURCE = '=sandbox'
 
 /**
- * Scripts get no shared table, only empty views of them, which refuse every change. This returns the function that
+ * Scripts get no shared table, only empty proxies of them, which reject every change. This returns the function that
  * sets `KEYS` and `ARGV`.
  */
 const SEAL = `

@@ -1,15 +1,18 @@
 import type { ByteString } from '../../protocols/kv/index.js'
 
-/** Only the first has an effect here. */
+/** The accepted shebang flags. Only `no-writes` has an effect here. */
 const FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys']
 const LINE_BYTES_MAX = 1024
 
 export interface Source {
-  /** Without a first line such as `#!lua flags=no-writes`, but with its line break, so that lines keep their numbers. */
+  /**
+   * The script without a shebang line such as `#!lua flags=no-writes`, but with its line break, so that lines keep
+   * their numbers.
+   */
   readonly body: ByteString
-  /** Undefined without such a line. */
+  /** Whether the shebang's flags allow writes. Undefined without a shebang. */
   readonly mayWrite?: boolean
-  /** What is wrong with that line. */
+  /** Set if the shebang is invalid. */
   readonly error?: ByteString
 }
 

@@ -11,7 +11,7 @@ export type Library = Readonly<Record<string, LuaFunction>>
 const TYPE_NAMES = ['nil', 'boolean', 'userdata', 'number', 'string', 'table', 'function', 'userdata', 'thread']
 /** The first byte of compiled code. Lua does not check such code, so it could read and write all memory. */
 const BYTECODE = '\u001b'
-/** `reserve` leaves this many more places, for a key, a value and an error. */
+/** `reserve` leaves this many extra stack slots, for a key, a value and an error. */
 const SPARE_PLACES = 8
 
 /**
@@ -55,12 +55,12 @@ export class Stack {
     return this.c.lua_toboolean(this.state, index) !== 0
   }
 
-  /** 0 for anything that is not a number, or the text of one. */
+  /** Converts a number or a numeric string. Returns 0 for any other value. */
   number(index: number): number {
     return this.c.lua_tonumber(this.state, index)
   }
 
-  /** For a string or a number. A number becomes a string on the stack too. */
+  /** Reads a string or a number as a string. A number becomes a string on the stack too. */
   string(index: number): ByteString {
     const { machine } = this
     const address = this.c.lua_tolstring(this.state, index, machine.out)
@@ -114,7 +114,7 @@ export class Stack {
     this.c.lua_pushcclosure(this.state, code, 0)
   }
 
-  /** Pushes a field of the table at an index from the bottom. @returns its type */
+  /** Pushes a field of the table at an absolute index. @returns its type */
   pushField(table: number, name: string): number {
     this.push(name)
     this.c.lua_rawget(this.state, table)
@@ -142,7 +142,7 @@ export class Stack {
     this.c.lua_replace(this.state, index)
   }
 
-  /** Calls `visit` with the indexes of each key and value of the table at an index from the bottom. */
+  /** Calls `visit` with the indexes of each key and value of the table at an absolute index. */
   forEach(table: number, visit: (key: number, value: number) => void): void {
     this.push(undefined)
     const key = this.top
@@ -152,7 +152,7 @@ export class Stack {
     }
   }
 
-  /** How many keys a table has, and the highest, which is Infinity unless all are whole numbers from 1. */
+  /** How many keys a table has, and the highest, which is Infinity unless all are positive integers. */
   shape(table: number): { readonly count: number; readonly highest: number } {
     let [count, highest] = [0, 0]
     this.forEach(table, (key) => {
@@ -163,7 +163,7 @@ export class Stack {
     return { count, highest }
   }
 
-  /** Each level of nested tables copies their text again, and that has to be counted. */
+  /** Concatenates strings and charges for the bytes, because each level of nested tables copies its text again. */
   joined(parts: readonly ByteString[], separator: string): ByteString {
     const text = parts.join(separator)
     this.machine.spend(COST.copiedByte * text.length)
@@ -200,7 +200,7 @@ export class Stack {
     return this.c.lua_error(this.state)
   }
 
-  /** Raises an error that begins with the caller's place. */
+  /** Raises an error that begins with the caller's source position. */
   fail(message: ByteString): never {
     this.c.luaL_where(this.state, 1)
     this.push(this.string(-1) + message)

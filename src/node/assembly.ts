@@ -64,7 +64,7 @@ import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { VerifiedCopies } from './snapshots/verified-copies.js'
 import { WatchService } from './watches/watch-service.js'
 
-/** All that the replicas and the cluster ask of the parts that are created after them. */
+/** The calls that the replicas and the cluster make to the parts that are created after them. */
 export interface PartListener extends NodeEvents, Admissions, QueueServices, ResultListener, MapListener, ScrubHost {}
 
 /** Creates the parts of a node, the lowest first. It is also the context that they share. */

@@ -90,7 +90,7 @@ export class EventRouter implements PartListener {
 
   /**
    * A write was applied on this node. If this node proposed the write, the result goes to the queue that proposed it.
-   * If the client's request arrived at this node, the result goes to the gateway, which answers the client.
+   * If the client's request arrived at this node, the result goes to the gateway, which responds to the client.
    */
   applied(partition: PartitionId, result: AppliedCommand): void {
     const { options, boot } = this.#parts
@@ -223,7 +223,7 @@ export class EventRouter implements PartListener {
   }
 }
 
-/** Gives a call of the store's API to the part that carries it out. */
+/** Dispatches a `StoreApi` call to the part that executes it. */
 export function takeCall(parts: NodeParts, call: StoreCall): void {
   if ('reader' in call) parts.watches.take(call)
   else if (call.call === 'export')

@@ -1,14 +1,14 @@
 import type { NodeInput } from '../ports/index.js'
 
 /**
- * The length of a tick, in ms. Wake-up times are rounded up to a whole tick, so that the timers of many partitions come
- * due together.
+ * The length of a tick, in ms. Wake-up times are rounded up to a multiple of the tick, so that the timers of many
+ * partitions come due together.
  */
 export const TICK_MS = 10
 /**
- * A node counts as busy if it ran at least this many turns (passes of its main loop) in the previous tick. Only a busy
- * node skips housekeeping in some turns. With fewer turns, skipping costs more than it saves, because the skipped work
- * may need an extra turn at the end of the tick.
+ * A node counts as busy if it ran at least this many turns in the previous tick. Only a busy node skips housekeeping in
+ * some turns. With fewer turns, skipping costs more than it saves, because the skipped work may need an extra turn at
+ * the end of the tick.
  */
 const BUSY_TURNS_MIN = 4
 
@@ -21,10 +21,10 @@ export interface PeriodicPart {
 
 /**
  * Runs the parts of the node that clients' requests do not pass through: membership, the cluster map and rebalancing.
- * They normally run in every turn (pass of the main loop). But a busy node runs over a thousand turns a second, and
- * these parts would then add some 3 % to the time of each batch of writes. So while the node is busy, and its turns
- * handle only requests and replication, these parts run just once per tick. This delays their work by at most
- * `TICK_MS`, which is also the precision of their timers.
+ * They normally run in every turn. But a busy node runs over a thousand turns a second, and these parts would then add
+ * some 3 % to the time of each batch of writes. So while the node is busy, and its turns handle only requests and
+ * replication, these parts run just once per tick. This delays their work by at most `TICK_MS`, which is also the
+ * precision of their timers.
  */
 export class Housekeeping {
   readonly #parts: readonly PeriodicPart[]

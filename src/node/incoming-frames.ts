@@ -21,11 +21,11 @@ export class IncomingFrames {
 
   take(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
     this.#parts.peerManager.heard(peer)
-    this.takeHeld(nowMs) // the new frame must not overtake them
+    this.takeHeld(nowMs) // the new frame must not overtake held frames
     this.#handle(peer, frame, nowMs)
   }
 
-  /** Handles the frames that have waited for the present map. */
+  /** Handles the frames that have waited for the current map. */
   takeHeld(nowMs: number): void {
     const { cluster, ahead } = this.#parts
     if (ahead.peerCount === 0 || cluster.epoch === this.#heldAtEpoch) return
@@ -98,7 +98,7 @@ export class IncomingFrames {
 
   /**
    * Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`,
-   * "When rights end").
+   * "Revoking permissions").
    */
   #holdsBack(peer: PeerId, frame: EarlyFrame): boolean {
     const { cluster, ahead } = this.#parts

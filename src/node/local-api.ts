@@ -52,8 +52,7 @@ type Handlers = {
 export interface LocalApi extends CallMethods {}
 
 /**
- * A node's API for clients. Requests for keys and `CALLS` are queued for the next turn, or iteration, of the node's
- * main loop. `REPORTS` are returned at once.
+ * A node's API for clients. Requests for keys and `CALLS` are queued for the next turn. `REPORTS` are returned at once.
  */
 export abstract class LocalApi implements NodeApi, SurveySource {
   static {
@@ -225,7 +224,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     }
   }
 
-  /** This node's estimate of the cluster's time at the monotonic time `nowMs`, in ms since 1970. */
+  /** This node's estimate of the cluster's time at the monotonic time `nowMs`, as Unix time in ms. */
   timeMs(nowMs: number): number {
     return this.parts.time.timeMs(nowMs)
   }

@@ -1,6 +1,6 @@
 /** Milliseconds between two calls of `Shutdown.proceed`. */
 export const SHUTDOWN_CHECK_MS = 10
-/** Maximum time in ms that a stopping node spends handing over its masterships. */
+/** Maximum time in ms that a stopping node spends on leadership transfers. */
 const HAND_OVER_MS_MAX = 2000
 /**
  * Timeout in ms for pending requests to finish and the disk to be flushed. It applies twice: before and after the node
@@ -26,8 +26,8 @@ interface Step {
 }
 
 /**
- * A graceful stop: masterships are handed over first, while all requests are still served. Then client connections are
- * closed, the last requests are answered, the other members are informed, and the disk is flushed. Real nodes and the
+ * A graceful stop: leadership is transferred first, while all requests are still served. Then client connections are
+ * closed, the last requests are served, the other members are informed, and the disk is flushed. Real nodes and the
  * simulator's nodes stop in the same steps.
  */
 export class Shutdown {

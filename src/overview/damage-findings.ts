@@ -5,18 +5,18 @@ import { agreeing, listed, partitionsText, roughly, sentence } from './words.js'
 
 /** A scrub is overdue at twice its period plus this many ms. docs/monitoring/alerts.yml has the same rule. */
 const OVERDUE_SLACK_MS = 3_600_000
-const GUIDE = '(docs/how-to/damage.md)'
+const GUIDE = '(docs/how-to/data-corruption.md)'
 
 type Kind = keyof NonNullable<SurveyedFacts['faults']>
 
-/** Findings about copies that are not whole, and about copies that have not been read for too long. */
+/** Findings about replicas that are not intact, and about replicas that have not been read for too long. */
 export function* damageFindings({ surveyed }: Facts, { members, partitions }: ClusterState): Iterable<Finding> {
   const running = new Set(members.flatMap((member) => (member.running ? member.name : [])))
   const told = surveyed.filter(({ name }) => running.has(name))
   const faulty = told.filter(({ faults }) => faults !== undefined)
   const having = (kind: Kind, { id }: PartitionState): string[] =>
     faulty.flatMap(({ name, faults }) => (faults?.[kind].some((each) => each === id) === true ? name : []))
-  /** The partitions with this kind of fault, and the members that have it there. */
+  /** The partitions with this kind of fault, and the members whose replicas have it. */
   const where = (kind: Kind, isMeant: (partition: PartitionState) => boolean = () => true) => {
     const found = [...partitions.entries()].filter(([, each]) => having(kind, each).length > 0 && isMeant(each))
     if (found.length === 0) return undefined
@@ -63,7 +63,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
     }
   }
   const unmended = told.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
-  // Those report all their copies as damaged, and no repair will come.
+  // Members with unrepaired damage outside the buckets report all their replicas as damaged, and no repair will come.
   const damaged = where('damaged', (each) => having('damaged', each).some((name) => !unmended.includes(name)))
   if (damaged !== undefined) {
     yield {

@@ -2,19 +2,19 @@ import type { ClusterState, PartitionState } from '../ports/index.js'
 import { Votes } from './votes.js'
 
 /**
- * Elections, hand-overs and the first moments of a new partition take less than this many ms. Requests wait for them,
- * and do not fail.
+ * Elections, leadership transfers and the first moments of a new partition take less than this many ms. Requests wait
+ * for them, and do not fail.
  */
 export const ELECTION_MS_MAX = 3000
 
 /**
- * Remembers since when partitions have had a quorum but no master, or a quorum that is in doubt, to tell a passing
+ * Remembers since when partitions have had a quorum but no master, or a quorum that is in doubt, to tell a transient
  * state from a fault.
  */
 export class Elections {
   #sinceMs = new Map<number, number>()
 
-  /** @returns the ids of the partitions whose election is overdue, and whether any other election is under way */
+  /** @returns the ids of the partitions whose election is overdue, and whether any other election is in progress */
   update(
     state: ClusterState | undefined,
     nowMs: number

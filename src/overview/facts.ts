@@ -1,15 +1,15 @@
 import type { ClusterState, StatusReport, SurveyedMember } from '../ports/index.js'
 
-/** Copying that has not advanced for this many ms is stalled. A failed snapshot is tried again sooner. */
+/** A replica transfer that has not advanced for this many ms is stalled. A failed snapshot is tried again sooner. */
 export const COPY_IDLE_MS_MAX = 60_000
 
-/** What a member has said about itself, without figures that change all the time. */
+/** A member's own status report, without figures that change constantly. */
 export interface SurveyedFacts extends Pick<
   SurveyedMember,
   'name' | 'answer' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'
 > {
   readonly faults?: SurveyedMember['faults']
-  /** Its age is in whole minutes. */
+  /** The member's scrub status. Its age has a resolution of one minute. */
   readonly scrub?: SurveyedMember['scrub']
   readonly isNew?: boolean | undefined
   readonly copying?: { readonly done: number; readonly total: number; readonly isIdle: boolean } | undefined
@@ -31,7 +31,7 @@ export function surveyedFacts(member: SurveyedMember): SurveyedFacts {
   }
 }
 
-/** Everything that the judgement depends on. */
+/** All inputs of the health evaluation. */
 export interface Facts {
   readonly status: Pick<
     StatusReport,
@@ -39,12 +39,12 @@ export interface Facts {
   >
   /** Undefined if the node belongs to no cluster yet. */
   readonly state: ClusterState | undefined
-  /** What the members last said about themselves. Empty until they have been asked. */
+  /** The members' last status reports. Empty before the first survey. */
   readonly surveyed: readonly SurveyedFacts[]
   /** The ids of the partitions that have had no master, or a quorum in doubt, for longer than an election takes. */
   readonly overdue: ReadonlySet<number>
   /** Why the running plan makes no progress. Empty if it does. */
   readonly planWaitsFor: string
-  /** Of this node's TLS certificate, if it has one. */
+  /** The status of this node's TLS certificate, if it has one. */
   readonly certificate: { readonly warning: string | undefined; readonly reloadProblem: string | undefined } | undefined
 }

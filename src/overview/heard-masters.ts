@@ -1,7 +1,7 @@
 import type { ClusterState, MasterNews, PartitionState } from '../ports/index.js'
 import { Votes } from './votes.js'
 
-/** What other members have said about the masters of partitions that have no replica on this node. */
+/** Caches the reports of other members about the masters of partitions that have no replica on this node. */
 export class HeardMasters {
   #news = new Map<number, MasterNews>()
 
@@ -19,7 +19,7 @@ export class HeardMasters {
     )
   }
 
-  /** The state, with what was heard wherever that is newer. */
+  /** Returns the state, updated with the cached reports that are newer. */
   complete(state: ClusterState): ClusterState {
     if (this.#news.size === 0) return state
     const running = new Set(state.members.filter((member) => member.running).map(({ name }) => name))

@@ -1,4 +1,4 @@
-/** What operators see of a cluster: the JSON that the page, `gokeydb check` and `gokeydb top` share. */
+/** What operators see of a cluster: the JSON that the web UI, `gokeydb check` and `gokeydb top` share. */
 export type * from './activity.js'
 export * from './elections.js'
 export type * from './facts.js'

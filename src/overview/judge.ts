@@ -15,7 +15,7 @@ import { Zones } from './zones.js'
 /** The summary repeats at most this many findings. */
 const SUMMARY_FINDINGS_MAX = 2
 
-/** The cluster at a glance, with the judgement whether all is well. */
+/** Builds the overview of the cluster, and evaluates its health. */
 export function overviewOf(gathered: Facts): Overview {
   const facts = withoutSeparatedMasters(gathered)
   const { status } = facts
@@ -127,9 +127,9 @@ function membersOf(
   })
 }
 
-/** Findings about the node that answers. */
+/** Findings about the node that serves the request. */
 function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> {
-  // A new node serves requests while it waits for its copies, but asks load balancers and rolling restarts to wait.
+  // A new node serves requests while it waits for its replicas, but tells load balancers and rolling restarts to wait.
   const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('copies:'))
   const isCopying = isNew && status.reasons.every((reason) => reason.startsWith('copies: this node is new'))
   if (state === undefined || !(status.ready || isCopying)) {

@@ -57,7 +57,7 @@ export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<F
   }
 }
 
-/** What becomes of the copies of members that are gone. */
+/** Describes what happens to the replicas of members that are gone. */
 function replacement(gone: readonly MemberState[], state: ClusterState, votes: Votes): string {
   const isHeld = ({ holders }: GroupState): boolean => gone.some(({ name }) => holders.includes(name))
   const groups = [state.system, ...state.partitions].filter(isHeld)
@@ -184,6 +184,6 @@ export function* otherClusterFindings({ status }: Facts, { members, otherCluster
     code: 'two_clusters',
     severity: 'critical',
     what: `There are ${otherClusters.length + 1} clusters named "${status.clusterName}", each with its own data: this one has ${counted(members.length, 'member')} (${namesOf(members)}), ${others.join(', ')}. Keep one, and let the other nodes join it with empty data directories.`,
-    next: 'Nothing is merged or deleted by itself. Send all clients to one cluster. Save what you need from the other, stop its nodes, move their data directories away, and start them with --join. Clusters that are meant to be separate need different secrets (docs/how-to/is-it-well.md).'
+    next: 'Nothing is merged or deleted by itself. Send all clients to one cluster. Save what you need from the other, stop its nodes, move their data directories away, and start them with --join. Clusters that are meant to be separate need different secrets (docs/how-to/health-checks.md).'
   }
 }

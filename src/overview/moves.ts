@@ -5,14 +5,19 @@ import { agreeing, counted, listed } from './words.js'
 
 type Progress = NonNullable<OverviewMember['copying']>
 
-/** The running members that get copies, or give theirs away. That is normal as long as it advances. */
+/**
+ * The running members that are receiving or shedding replicas. Such moves are healthy as long as they make progress.
+ */
 export class Moves {
-  /** By name. */
+  /** The progress of each member that is receiving replicas, by name. */
   readonly copying = new Map<string, Progress>()
-  /** New members that have their copies, and wait until no others are missing. */
+  /** New members that have their replicas, and wait until no others are missing. */
   readonly #joining: string[] = []
   readonly #leaving: string[] = []
-  /** Only a few copies are made at a time. So a member may wait for long, as long as another one advances. */
+  /**
+   * Whether the moves have stalled. Only a few replicas move at a time, so one member may wait long while another makes
+   * progress.
+   */
   readonly #isStalled: boolean
 
   constructor({ surveyed }: Facts, { members }: ClusterState) {
@@ -30,7 +35,7 @@ export class Moves {
     this.#isStalled = idle.length > 0 && idle.every(Boolean)
   }
 
-  /** Whether a member gets copies, and that advances. */
+  /** Whether a member is receiving replicas, and the moves are making progress. */
   isAdvancing(name: string): boolean {
     return !this.#isStalled && this.copying.has(name)
   }

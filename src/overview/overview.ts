@@ -15,7 +15,7 @@ export type Severity = 'ok' | 'warning' | 'critical'
 
 /** One thing that is wrong. */
 export interface Finding {
-  /** Stable, for programs, such as `member_dead`. */
+  /** A stable, machine-readable code, such as `member_dead`. */
   readonly code: string
   readonly severity: Exclude<Severity, 'ok'>
   /** What is wrong, as a sentence. */
@@ -24,13 +24,13 @@ export interface Finding {
   readonly next: string
 }
 
-/** `GET /v1/health`: whether all is well with the cluster, as one node sees it. */
+/** `GET /v1/health`: the cluster's health, as one node sees it. */
 export interface Health {
   /** The worst severity among the findings. */
   readonly status: Severity
-  /** One line for people. */
+  /** A human-readable summary in one line. */
   readonly summary: string
-  /** The worst first. */
+  /** Sorted by severity, the worst first. */
   readonly findings: readonly Finding[]
 }
 
@@ -41,18 +41,18 @@ export interface OverviewMember extends Pick<
   /** How many partitions have a replica on this member, and how many their master. */
   readonly replicas: number
   readonly masters: number
-  /** Its scrubs and repairs, if it has answered. The age is in whole minutes. */
+  /** The member's scrubs and repairs, if it has responded. The age has a resolution of one minute. */
   readonly scrub?: NonNullable<SurveyedMember['scrub']>
-  /** While it gets copies: of how many partitions it has one, and of how many it will probably have one. */
+  /** While the member is receiving replicas: how many it has, and how many it will probably have. */
   readonly copying?: { readonly done: number; readonly total: number }
 }
 
 export interface OverviewPartition {
   /** The position in the key space, from 0. */
   readonly partition: number
-  /** Never changes, whereas positions change with splits and merges. */
+  /** The partition's id. It never changes, whereas positions change with splits and merges. */
   readonly id: number
-  /** Of 1,024. */
+  /** The partition's range among the 1,024 buckets. */
   readonly buckets: { readonly first: number; readonly last: number }
   /** Undefined during an election, and while the last known master is believed to be gone. */
   readonly master: string | undefined
@@ -67,21 +67,22 @@ export interface OverviewPartition {
  * after each change.
  */
 export interface Overview {
-  /** The node that answers. */
+  /** The name of the node that serves the request. */
   readonly node: string
   readonly version: string
   readonly clusterName: string
   readonly epoch: number
   /** How many more nodes can fail. Undefined while that is not known. */
   readonly failureTolerance: number | undefined
-  /** By name. Absent if no member has a zone. */
+  /** The zones, sorted by name. Absent if no member has a zone. */
   readonly zones?: readonly ZoneReport[]
   /** The zone in which the masters are kept. Absent if there is none. */
   readonly preferredZone?: string
   readonly health: Health
   readonly members: readonly OverviewMember[]
   /**
-   * The names of the members without copies that this node knows of. Absent if there are none. They are never judged.
+   * The names of the members without replicas that this node knows of. Absent if there are none. They do not affect the
+   * cluster's health.
    */
   readonly withoutCopies?: readonly string[]
   readonly partitions: readonly OverviewPartition[]

@@ -8,8 +8,9 @@ import { agreeing, listed, partitionsText, sentence } from './words.js'
 
 /** With fewer voters than this, a group tolerates no failure by design. */
 const SAFE_VOTER_COUNT = 3
-const RECOVER = '"gokeydb recover" continues with the copies that are left (docs/how-to/when-a-machine-is-lost.md).'
-const RECOVER_DAMAGED = 'If those report damaged logs or lost values, run "gokeydb recover" (docs/how-to/damage.md).'
+const RECOVER = '"gokeydb recover" continues with the copies that are left (docs/how-to/disaster-recovery.md).'
+const RECOVER_DAMAGED =
+  'If those report damaged logs or lost values, run "gokeydb recover" (docs/how-to/data-corruption.md).'
 
 /** The partitions that have something in common. */
 interface Affected {
@@ -78,7 +79,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
       next: `Elections go on. If this lasts, look for slow disks or blocked connections in the logs of ${listed(namesIn(stuck.partitions, ({ voters }) => voters))}. ${RECOVER_DAMAGED}`
     }
   }
-  // While all members work, a short time without a master belongs to a split or a hand-over.
+  // While all members work, a short time without a master belongs to a split or a leadership transfer.
   const electing = state.members.every(isWorking)
     ? undefined
     : affected(

@@ -1,6 +1,6 @@
 /**
- * What follows if running members cannot connect to each other, or only through a relay. Members tell the former after
- * ten seconds of failed attempts.
+ * Health evaluation for running members that cannot connect to each other, or only through a relay. Members report the
+ * former after ten seconds of failed attempts.
  */
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
@@ -13,7 +13,7 @@ const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly 
 
 /**
  * A master that cannot reach a quorum steps down, and reports nothing. If no other is elected, nodes without a replica
- * would go on naming it.
+ * would keep reporting it as the master.
  */
 export function withoutSeparatedMasters(facts: Facts): Facts {
   const { state } = facts

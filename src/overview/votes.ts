@@ -4,7 +4,7 @@ import type { SurveyedFacts } from './facts.js'
 /** Counts the votes that a cluster's Raft groups can rely on. */
 export class Votes {
   readonly #working: ReadonlySet<string>
-  /** By the partition's id, the members whose copies are not whole. */
+  /** By the partition's id, the members whose replicas are not intact. */
   readonly #faulty = new Map<number, string[]>()
 
   constructor({ members }: ClusterState, surveyed: readonly SurveyedFacts[] = []) {
@@ -41,7 +41,7 @@ export class Votes {
     )
   }
 
-  /** The members that vote, but cannot stand in for another one: their disks are full, or their copies not whole. */
+  /** The members that vote, but cannot stand in for another one: their disks are full, or their replicas not intact. */
   weak({ id, full }: PartitionState): readonly string[] {
     return [...full, ...(this.#faulty.get(id) ?? [])]
   }
@@ -51,7 +51,7 @@ export class Votes {
     return this.spareForWrites({ ...partition, full: this.weak(partition) })
   }
 
-  /** A master without a quorum is none, whatever it last said. */
+  /** The group's master. Undefined if the group has no quorum, whatever the master last reported. */
   masterOf(group: GroupState): string | undefined {
     return this.spare(group) < 0 ? undefined : group.master
   }

@@ -12,7 +12,7 @@ export function listed(things: ReadonlyArray<string | number>): string {
 /** `1 node`, `2 nodes`. */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
-/** The word that fits the number of things. */
+/** Chooses the singular or the plural form for the number of things. */
 export const agreeing = (things: readonly unknown[], one: string, many: string): string =>
   things.length === 1 ? one : many
 

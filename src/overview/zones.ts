@@ -9,9 +9,9 @@ import { agreeing, listed, partitionsText } from './words.js'
 const SAFE_ZONE_COUNT = 3
 const GUIDE = '(docs/how-to/zones.md)'
 
-/** Judges which zones may fail, from the voters that each group has now. */
+/** Evaluates which zones may fail, from the voters that each group has now. */
 export class Zones {
-  /** By name. Empty if no member has a zone. */
+  /** The zones, sorted by name. Empty if no member has a zone. */
   readonly reports: readonly ZoneReport[]
   readonly #state: ClusterState
   /** For each zone, the positions of the working partitions that would stop without it. */
@@ -19,7 +19,7 @@ export class Zones {
   /** The zones without which the cluster map would lose its quorum. */
   readonly #neededByMap: readonly string[]
   readonly #neededAsRelays: readonly string[]
-  /** Whether some group does not work even now, which other findings tell. */
+  /** Whether some group does not work even now, which other findings report. */
   readonly #isBroken: boolean
 
   constructor({ status }: Facts, state: ClusterState, votes: Votes) {
@@ -46,7 +46,7 @@ export class Zones {
     this.#neededAsRelays = zonesOfRelays(state.relayed, (name) => zoneOf.get(name))
     this.#isBroken = isBroken
     const needed = [...this.#neededByMap, ...this.#neededAsRelays]
-    // A node to which masters do not report knows only the desired voters, so the coordinator has the last word.
+    // A node to which masters do not report knows only the desired voters, so the coordinator takes precedence.
     const told = new Map(status.zones?.map(({ name, mayFail }) => [name, mayFail]))
     this.reports = [...this.#stopped].map(([name, stopped]) => ({
       name,

@@ -1,6 +1,7 @@
 /**
- * What is asked of the store. Each operation of a transaction counts by itself. `update` changes a counter or an
- * expiry. Of a program, each step counts: as `read_program` if all only read, or as `blocking` if it may wait.
+ * The kinds of client request, for metrics. Each operation of a transaction counts by itself. `update` changes a
+ * counter or an expiry. Of a program, each step counts: as `read_program` if all only read, or as `blocking` if it may
+ * wait.
  */
 export const REQUEST_KINDS = [
   'get',
@@ -24,7 +25,7 @@ export type RequestKind = (typeof REQUEST_KINDS)[number]
 export const REQUEST_OUTCOMES = ['ok', 'conflict', 'invalid', 'overloaded', 'unavailable', 'unknown'] as const
 export type RequestOutcome = (typeof REQUEST_OUTCOMES)[number]
 
-/** Quantiles of the time from a request to its answer, in ms. */
+/** Quantiles of the time from a request to its response, in ms. */
 export interface Latency {
   readonly p50: number
   readonly p99: number
@@ -49,15 +50,15 @@ export interface PlacedKey {
 }
 
 /**
- * What clients ask of the whole cluster. The lists cover the last `windowSeconds`, and have the hottest or slowest
+ * The client traffic of the whole cluster. The lists cover the last `windowSeconds`, and have the hottest or slowest
  * first.
  */
 export interface ActivityReport<Key = PlacedKey> {
   readonly total: Rates
-  /** By the node that the clients asked. `rates` is undefined if the member did not answer. */
+  /** The rates of each node that receives client requests. `rates` is undefined if the member did not respond. */
   readonly nodes: ReadonlyArray<{ readonly name: string; readonly rates: Rates | undefined }>
   readonly windowSeconds: number
-  /** Estimates from a sample. Keys that the asking client may not read are left out. */
+  /** Estimates from a sample. Keys that the requesting client may not read are left out. */
   readonly hotKeys: ReadonlyArray<Key & { readonly perSecond: number }>
   readonly slowKeys: ReadonlyArray<
     Key & { readonly kind: 'read' | 'write'; readonly ms: number; readonly node: string; readonly agoSeconds: number }

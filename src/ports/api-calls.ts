@@ -28,7 +28,10 @@ export function callMethods<Self>(take: (call: ApiCall, self: Self) => Cancel): 
   return Object.fromEntries(Object.keys(CALLS).map((name) => [name, methodOf(name)])) as unknown as CallMethods
 }
 
-/** A method for each row of `REPORTS`. It passes on the report of `source`, or refuses if it gets a failure instead. */
+/**
+ * A method for each row of `REPORTS`. It returns the report of `source`, or the row's `refusal` if `source` gives an
+ * error.
+ */
 export function reportMethods(source: (name: keyof ReportMethods) => ReportMethods | KvErrorDetail): ReportMethods {
   const methodOf = (name: keyof ReportMethods) => (): unknown => {
     const found = source(name)
@@ -43,7 +46,7 @@ export function passCall<Name extends CallName>(api: CallMethods, { name, reques
   return Reflect.apply(api[name], api, [...request, answer]) as Cancel
 }
 
-/** Answers the call with the refusal of its row. */
+/** Rejects the call: passes the `refusal` of its row to the callback. */
 export function refuseApiCall<Name extends CallName>({ name, answer }: ApiCall<Name>, detail: KvErrorDetail): Cancel {
   answer(rowOf(name).refusal(detail))
   return () => {}

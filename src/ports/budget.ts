@@ -1,6 +1,6 @@
-/** What clients hold, each with a `Budget`. The numbers are positions in `Holder.held`. */
+/** The resources that clients hold, each with a `Budget`. The numbers are positions in `Holder.held`. */
 export const RESOURCES = {
-  // At the ports for clients.
+  // Resources of the client-facing ports.
   connections: 0,
   requests: 1,
   lastingRequests: 2,
@@ -11,7 +11,7 @@ export const RESOURCES = {
   replyBytes: 7,
   reports: 8,
   questions: 9,
-  // In the node.
+  // Resources inside the node.
   routedRequests: 10,
   listings: 11,
   watchBytes: 12
@@ -23,12 +23,12 @@ const NOTHING_HELD = Object.values(RESOURCES).map(() => 0)
 /** An amount of 0 for each resource. */
 export const nothingHeld = (): number[] => [...NOTHING_HELD]
 
-/** A client, as budgets know it. */
+/** A client's account of the resources that it holds. */
 export interface Holder {
-  /** The same at every node. */
+  /** The client's name, which is the same at every node. */
   readonly name: string
   readonly isAdmin: boolean
-  /** By `Resource`. */
+  /** The amounts held, indexed by `Resource`. */
   readonly held: number[]
 }
 
@@ -36,8 +36,8 @@ export interface Holder {
 export const ownHolder = (): Holder => ({ name: '', isAdmin: true, held: nothingHeld() })
 
 /**
- * Beyond a budget's limit there is a reserve of this share, for clients that hold little. Each may take a third, and
- * only administrators the last one.
+ * Beyond a budget's limit there is a reserve of this share, for clients that hold little. Each client may take a third
+ * of the reserve, and the last third is for administrators only.
  */
 export const RESERVE_SHARE = 3 / 16
 
@@ -54,7 +54,7 @@ export const fitsReserve = (max: number, own: number, all: number, isAdmin: bool
  * is exceeded.
  */
 export class Budget {
-  /** In the unit of the resource, without the reserve. */
+  /** The limit, in the unit of the resource, without the reserve. */
   readonly max: number
   readonly resource: Resource
   #held = 0

@@ -19,13 +19,13 @@ export type Overflow =
    */
   | 'drop-oldest'
   /**
-   * The new frame is dropped. Unanswered requests are repeated, or fail at their deadlines. Used by the channels
-   * `cluster`, `kv`, `values` and `pubsub`.
+   * The new frame is dropped. Pending requests are retried, or fail at their deadlines. Used by the channels `cluster`,
+   * `kv`, `values` and `pubsub`.
    */
   | 'drop-newest'
   /**
    * The stream is reset, and all queued frames are dropped, including the new one. Used by the channel `replication`:
-   * if only some frames were dropped, the follower would refuse the entries after the gap. After the reset, the leader
+   * if only some frames were dropped, the follower would reject the entries after the gap. After the reset, the leader
    * finds out again where the follower's log ends.
    */
   | 'restart'
@@ -49,7 +49,7 @@ export interface ChannelLimit {
   /** Maximum number of unsent frames while there is no connection. */
   readonly waitingFramesMax: number
   readonly overflow: Overflow
-  /** Returns whether a frame contains an answer that the peer is waiting for. Such frames are dropped last. */
+  /** Returns whether a frame contains a response that the peer is waiting for. Such frames are dropped last. */
   readonly keeps: (frame: Uint8Array) => boolean
 }
 

@@ -11,7 +11,7 @@ import type { KvErrorDetail } from '../base/index.js'
 export const KEY_BYTES_MAX = KEY_SIZE_BYTES_MAX
 export const VALUE_BYTES_MAX = VALUE_SIZE_BYTES_MAX
 
-/** Why a key is refused, or undefined if it is valid (1 to 1024 arbitrary bytes). */
+/** Why a key is rejected, or undefined if it is valid (1 to 1024 arbitrary bytes). */
 export function keyProblem(key: Uint8Array): KvErrorDetail | undefined {
   if (key.length === 0) return { code: 'bad_request', field: 'key', reason: 'is empty' }
   if (key.length > KEY_BYTES_MAX) return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_BYTES_MAX }
@@ -30,7 +30,7 @@ function isShortAscii(key: Uint8Array): boolean {
   return true
 }
 
-/** Why a value is refused, or undefined if it is valid (up to 1 MiB of arbitrary bytes). */
+/** Why a value is rejected, or undefined if it is valid (up to 1 MiB of arbitrary bytes). */
 export function valueProblem(value: Uint8Array): KvErrorDetail | undefined {
   return value.length > VALUE_BYTES_MAX
     ? { code: 'value_too_large', sizeBytes: value.length, sizeBytesMax: VALUE_BYTES_MAX }

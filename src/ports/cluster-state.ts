@@ -9,30 +9,30 @@ export interface MemberState {
   readonly leaving: boolean
   readonly revoked: boolean
   readonly zone?: string
-  /** Its own `--prefer-zone`, which the cluster may not follow. */
+  /** The member's own `--prefer-zone`, which the cluster may not follow. */
   readonly preferredZone?: string
   /**
-   * False while the configuration file names it, but no node has taken the name: at first, and after the last one was
-   * declared lost.
+   * False while the configuration file names the member, but no node has taken the name: at first, and after the last
+   * such node was declared lost.
    */
   readonly hasJoined: boolean
-  /** Whether its process seems to run. After a kill this is false at once, seconds before `health` changes. */
+  /** Whether the member's process seems to run. After a kill this is false at once, seconds before `health` changes. */
   readonly running: boolean
-  /** Its process runs, but a write to its disk does not end. */
+  /** Whether the member's process runs, but a write to its disk does not complete. */
   readonly diskHangs: boolean
   /**
-   * For how many whole seconds it has been dead or stopped. Undefined if it is present, or if this node has never heard
-   * of it.
+   * For how many seconds (an integer) the member has been dead or stopped. Undefined if it is present, or if this node
+   * has never heard of it.
    */
   readonly goneSeconds: number | undefined
   /**
-   * Whole seconds by which its clock is ahead of the cluster's time; negative if it is behind. Undefined if this node
-   * does not hear its clock.
+   * Seconds (an integer) by which the member's clock is ahead of the cluster's time; negative if it is behind.
+   * Undefined if this node has no reading of its clock.
    */
   readonly clockAheadSeconds: number | undefined
 }
 
-/** Two running members that have no direct way to each other. */
+/** Two running members that have no direct route to each other. */
 export interface RelayedLink {
   readonly members: readonly [string, string]
   /** The member that relays between them. Undefined while they look for another one. */
@@ -67,7 +67,7 @@ export const relayedOf = (links: readonly RelayedLink[], name: string): RelayedP
 export interface OtherCluster {
   readonly id: string
   readonly memberCount: number
-  /** Some of its members: those that were met. */
+  /** The other cluster's members that were sighted. */
   readonly nodes: ReadonlyArray<{ readonly name: string; readonly multiaddr: string | undefined }>
 }
 
@@ -82,11 +82,13 @@ export interface GroupState {
   readonly holders: readonly string[]
   /** The members that are to get a replica, and do not have all of it yet. */
   readonly arriving: readonly string[]
-  /** The members with a replica that the master cannot count on: they do not answer it, or their data is unusable. */
+  /**
+   * The members with a replica that the master cannot count on: they do not respond to it, or their data is unusable.
+   */
   readonly unavailable: readonly string[]
   /** The members with a replica whose disks are too full for new values. */
   readonly full: readonly string[]
-  /** Whether this is the word of a replica on this node, which learns of a new master at once. */
+  /** Whether this state comes from a replica on this node, which learns of a new master at once. */
   readonly isLocal: boolean
 }
 
@@ -95,7 +97,7 @@ export interface PartitionState extends GroupState {
   readonly buckets: { readonly first: number; readonly last: number }
 }
 
-/** What other members say about a partition (`NodeApi.surveyMasters`). */
+/** Other members' report about a partition (`NodeApi.surveyMasters`). */
 export interface MasterNews {
   readonly id: number
   readonly master: string
@@ -106,17 +108,15 @@ export interface MasterNews {
   readonly arriving: readonly string[] | undefined
 }
 
-/**
- * What a node knows about its cluster without asking. It has no counters, so it stays the same while nothing happens.
- */
+/** A node's local view of its cluster. It has no counters, so it stays the same while nothing happens. */
 export interface ClusterState {
   readonly epoch: number
-  /** By name. */
+  /** Sorted by name. */
   readonly members: readonly MemberState[]
   readonly relayed: readonly RelayedLink[]
   readonly otherClusters: readonly OtherCluster[]
   /**
-   * The names of the members without copies that are connected to this node, or are this node. Absent if there are
+   * The names of the members without replicas that are connected to this node, or are this node. Absent if there are
    * none.
    */
   readonly withoutCopies?: readonly string[]
@@ -131,7 +131,7 @@ export interface ClusterState {
   /** `tuning.replace_after_ms` of this node. */
   readonly replaceAfterMs: number
   /**
-   * Whether `master_slaves` places the copies of the partitions. They are then not moved away from a member that is
+   * Whether `master_slaves` places the replicas of the partitions. They are then not moved away from a member that is
    * gone.
    */
   readonly isPlacedByFile: boolean

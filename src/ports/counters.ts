@@ -13,7 +13,7 @@ export interface Counters {
    * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and
    * values that so far are on disk only in the log, or have just been stored, which takes seconds. `logBytes`:
    * approximate size of the logs on disk. Up to `log_retain_bytes` of logs are kept so that slaves can catch up after
-   * an absence, and up to half as much again for a slow slave that still answers.
+   * an absence, and up to half as much again for a slow slave that still responds.
    */
   readonly storage: {
     readonly healthy: boolean

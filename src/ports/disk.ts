@@ -26,13 +26,13 @@ export class PutOfParts {
     this.parts = parts
   }
 
-  /** Copies the parts. */
+  /** The concatenated value. Copies the parts. */
   get value(): Uint8Array {
     return (this.#joined ??= Buffer.concat(this.parts))
   }
 }
 
-/** The size of an operation's value in bytes, 0 for a delete. Joins no parts. */
+/** The size of an operation's value in bytes, 0 for a delete. Does not concatenate the parts. */
 export function valueSizeOf(operation: DiskOperation): number {
   if (operation instanceof PutOfParts) return operation.parts.reduce((sum, part) => sum + part.length, 0)
   return operation.kind === 'put' ? operation.value.length : 0
@@ -74,10 +74,10 @@ export interface KeyRange {
   readonly to: Uint8Array
 }
 
-/** Asks for the first entries of a range, or with `reverse` for the last ones, in descending order. */
+/** A read of the first entries of a range, or with `reverse` for the last ones, in descending order. */
 export interface RangeRead extends KeyRange {
   readonly reverse: boolean
-  /** At least 1. */
+  /** The maximum number of entries, at least 1. */
   readonly countMax: number
   /** The read ends after the entry with which its keys and values exceed this many bytes. */
   readonly bytesMax: number
@@ -137,7 +137,7 @@ export const START_AS_NEW_NODE =
   'If other nodes have copies, move the data directory away and start the node again (with a new invite, if the cluster needs one): it joins as a new one, and gets its data from them'
 
 /**
- * A failure of the disk. A missing key is not a failure. `src/node/replicas/DESIGN.md`, "When a disk fails in part",
+ * A failure of the disk. A missing key is not a failure. `src/node/replicas/DESIGN.md`, "Partial disk failures",
  * describes how a node reacts.
  */
 export class DiskError extends Error {
@@ -198,7 +198,7 @@ export interface Disk {
    */
   reportDamageTo?(listener: (found: readonly Damage[]) => void): void
   /**
-   * Verifies what no record's checksum covers, and corrects what it can. The check of the keys' index goes on after
+   * Verifies what no record's checksum covers, and corrects what it can. The check of the keys' index continues after
    * `done`, and stops the node if reads may be wrong.
    * @param done called once, between turns, with the reason for which the next start would fail, if there is one
    */

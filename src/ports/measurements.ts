@@ -22,7 +22,7 @@ export interface ReplicaMeasurement {
   /** Keys that have expired or were cleared, and are not removed yet. They are not in `keyCount`. */
   readonly deadKeyCount: number
   readonly storedBytes: number
-  /** The part of that in the trees of collections, also of deleted ones. */
+  /** The part of the stored bytes that is in the trees of collections, also of deleted ones. */
   readonly treeBytes: number
   /** Deleted collections, or parts of them, that wait to be removed. */
   readonly garbageCount: number
@@ -31,7 +31,7 @@ export interface ReplicaMeasurement {
   /** Only on a master, otherwise 0: the committed entries that its slowest voting slave lacks. */
   readonly lagEntries: number
   /**
-   * Only on a master: its voting slaves that do not answer or lack what was committed a heartbeat ago, and the slaves
+   * Only on a master: its voting slaves that do not respond or lack what was committed a heartbeat ago, and the slaves
    * that are being sent the state.
    */
   readonly slavesBehind: number
@@ -39,8 +39,8 @@ export interface ReplicaMeasurement {
 }
 
 /**
- * What a node measures beyond its `StatusReport`, for monitoring. Counts are since its start, and histograms go on
- * changing.
+ * What a node measures beyond its `StatusReport`, for monitoring. Counts are since its start, and histograms are live
+ * objects that keep changing.
  */
 export interface Measurements {
   /** `outcomes` is in the order of `REQUEST_OUTCOMES`. */
@@ -49,7 +49,7 @@ export interface Measurements {
     readonly outcomes: readonly number[]
     readonly latencyMs: Histogram
   }>
-  /** The keys of the blocks that this node's clients have sent, by what became of them. */
+  /** The keys of the blocks that this node's clients have sent, by outcome. */
   readonly blockKeys: Readonly<Record<'written' | 'kept' | 'expired' | 'deleted', number>>
   readonly queues: readonly QueueUse[]
   /**
@@ -65,7 +65,7 @@ export interface Measurements {
   /** The keys and values that scans have read from this node's disk. */
   readonly scanReadBytes: number
   readonly pubsub: PubSubMeasurement
-  /** What the replicas on this node have run (`ProgramCounts`). */
+  /** The programs that the replicas on this node have run (`ProgramCounts`). */
   readonly programs: {
     readonly commands: number
     readonly scripts: number
@@ -73,7 +73,7 @@ export interface Measurements {
   }
   /** The blocking commands of this node's clients that wait. */
   readonly blockedCommands: number
-  /** The rest takes some work, or visits every replica or member, so it is computed on demand. */
+  /** The following measurements are costly or visit every replica or member, so they are computed on demand. */
   rates(): Rates
   replicas(): readonly ReplicaMeasurement[]
   gossip(): GossipMeasurement
@@ -97,7 +97,10 @@ export interface PubSubMeasurement {
 export interface GossipMeasurement {
   /** The members of the cluster map, including this node. */
   readonly members: Readonly<Record<MemberState['health'], number>>
-  /** Those that this node has failed to connect to for ten seconds, although they answer other members. */
+  /**
+   * The number of members that this node has failed to connect to for ten seconds, although they respond to other
+   * members.
+   */
   readonly separated: number
   /** Other clusters with the same name and secret that a member has met lately. */
   readonly otherClusters: number
@@ -111,11 +114,11 @@ export interface GossipMeasurement {
 
 /** The batches that a disk has written since the start. */
 export interface DiskMeasurement {
-  /** From the request until the batch is synced. */
+  /** The time from the request until the batch is synced. */
   readonly durationMs: Histogram
   readonly records: Histogram
   readonly bytes: Histogram
-  /** Of the file system. */
+  /** The capacity of the file system. */
   readonly capacityBytes: number
   /** Whether compaction is so far behind that bulk writes wait. */
   readonly isBehind: boolean

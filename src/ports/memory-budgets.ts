@@ -3,7 +3,7 @@ const MIB = 1024 * 1024
 /**
  * A node does not start with less memory than this. When clients write large values, about half of a node's memory has
  * been freed but is still held by glibc's allocator. A running Node.js process cannot change that behaviour
- * (`docs/internals/measured.md`, "Where the memory of a busy node is").
+ * (`docs/internals/measurements.md`, "Memory use under load").
  */
 export const MEMORY_BYTES_MIN = 256 * MIB
 /** From this memory limit upwards, the budgets are as large as on a node without a memory limit. */

@@ -25,12 +25,12 @@ import type { Failed, StoreApi } from './store-api.js'
 export type { PlanStage }
 
 /**
- * After leaving its cluster, a node keeps answering for at least this many ms, so that the client that requested the
- * leave can see the result.
+ * After leaving its cluster, a node keeps serving requests for at least this many ms, so that the client that requested
+ * the leave can see the result.
  */
 export const DEPARTED_MS = 2000
 
-/** A node's answer to one request. `ageMsMax` is an upper bound on how stale the answer is, in ms. */
+/** A node's response to one request. `ageMsMax` is an upper bound on how stale the result is, in ms. */
 export type KvAnswer =
   | { readonly kind: 'set'; readonly revision: Revision }
   | { readonly kind: 'delete'; readonly deleted: boolean; readonly revision: Revision }
@@ -41,7 +41,7 @@ export type KvAnswer =
       readonly ageMsMax: number
       readonly expiresAtMs?: number
     }
-  /** There is no such key. This is a successful answer to a get. */
+  /** There is no such key. This is a successful response to a get. */
   | { readonly kind: 'missing'; readonly ageMsMax: number }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
@@ -56,7 +56,7 @@ export interface NearbyRequest extends CallOptions {
   readonly keys: readonly Uint8Array[]
   /** No further key is read once the values have this many bytes. */
   readonly bytesMax: number
-  /** May be exceeded by 100 ms. */
+  /** The timeout. May be exceeded by 100 ms. */
   readonly timeoutMs: number
 }
 
@@ -104,13 +104,13 @@ export interface StatusReport extends Counters {
   }
   /**
    * How many more nodes can fail, in any combination, while all data and the cluster map can still be read and written.
-   * A copy with known damage does not count.
+   * A replica with known damage does not count.
    * The number lags a little when nodes join or disks fill up. It is undefined while it is not known yet. In a cluster
-   * with more than 32 members, a node asks the coordinator for the number only when a client requests the status, so
-   * the first answer is undefined.
+   * with more than 32 members, a node queries the coordinator for the number only when a client requests the status, so
+   * the first response is undefined.
    */
   readonly failureTolerance: number | undefined
-  /** Absent unless this node is new, is leaving, or lacks copies that belong on it. */
+  /** Absent unless this node is new, is leaving, or lacks replicas that belong on it. */
   readonly copying?: Copying
   /** The zones of the members, by name. Absent if no member has one. */
   readonly zones?: readonly ZoneReport[]
@@ -124,18 +124,18 @@ export interface ZoneReport {
 
 /** A node's estimate of the time, by which keys expire. */
 export interface TimeReport {
-  /** In ms since 1970. */
+  /** The estimate, as Unix time in ms. */
   readonly estimateMs: number
   /**
    * `median`: of the members' clocks. `own`: this node's clock, because the cluster has one or two members. `guess`:
-   * too few clocks have been heard, or they disagree, so this node does not act on the estimate.
+   * too few clocks have been sampled, or they disagree, so this node does not act on the estimate.
    */
   readonly source: 'median' | 'own' | 'guess'
-  /** How many members' clocks this node hears at the moment, including its own. */
+  /** How many members' clocks this node samples at the moment, including its own. */
   readonly clocks: number
   /** Negative if this node's clock is behind the estimate. */
   readonly ownClockAheadMs: number
-  /** For people, if this node's clock is more than two seconds from the estimate. */
+  /** A human-readable warning, if this node's clock is more than two seconds from the estimate. */
   readonly warning: string | undefined
 }
 
@@ -182,11 +182,11 @@ export interface MemberReport {
   readonly reached: boolean | undefined
   /** Set if the member's machine refused this node's last attempt to connect, so its process is not running there. */
   readonly isDown?: true
-  /** The running members to which this member has no direct way, each with the member that relays. */
+  /** The running members to which this member has no direct route, each with the member that relays. */
   readonly relayed: readonly RelayedPeer[]
   /**
    * Smoothed round-trip time to the member in ms. Undefined for this node itself, and for a member that has not
-   * answered a probe yet.
+   * responded to a probe yet.
    */
   readonly rttMs: number | undefined
   /**
@@ -201,14 +201,14 @@ export interface MemberReport {
   readonly leaving: boolean
   /** Its zone according to the cluster map. Absent if it has none. */
   readonly zone?: string
-  /** Whether an operator has shut the node out. Its `health` is then `dead`, even if it runs. */
+  /** Whether an operator has revoked the node. Its `health` is then `dead`, even if it runs. */
   readonly revoked: boolean
   /**
    * How many partitions have a replica on this member, according to the cluster map. Undefined until this node has a
    * map.
    */
   readonly replicas: number | undefined
-  /** Set for a member without copies. It has no `memberId`, and is listed only while it is connected to this node. */
+  /** Set for a member without replicas. It has no `memberId`, and is listed only while it is connected to this node. */
   readonly hasNoCopies?: true
 }
 
@@ -236,18 +236,18 @@ export interface PartitionReport {
  */
 export interface SurveyedMember extends MemberReport {
   /**
-   * A `silent` member did not answer in time: it is busy or unreachable. A member is `not_asked` if it is known to have
-   * died or left, or is not in the cluster map. It is also `not_asked` if the survey had already opened as many
+   * A `silent` member did not respond in time: it is busy or unreachable. A member is `not_asked` if it is known to
+   * have died or left, or is not in the cluster map. It is also `not_asked` if the survey had already opened as many
    * connections as it may.
    */
   readonly answer: 'given' | 'silent' | 'not_asked'
   readonly version: string | undefined
   readonly ready: boolean | undefined
-  /** Set if it serves requests, and is not ready only because it is new and copies are still missing. */
+  /** Set if the member serves requests, and is not ready only because it is new and replicas are still missing. */
   readonly isNew?: true
   /** As in `StatusReport`. */
   readonly copying?: Copying
-  /** The ids of the partitions whose copies there are not whole. Absent if all are. */
+  /** The ids of the partitions whose replicas on this member are faulty. Absent if there are none. */
   readonly faults?: CopyFaults
   readonly scrub?: ScrubSummary
   readonly freeSpace: FreeSpace | undefined
@@ -260,11 +260,11 @@ export interface SurveyedMember extends MemberReport {
 export type MasterState =
   /** The master has just said so itself, and no newer master is known. */
   | 'confirmed'
-  /** This is the last known master. It did not answer, or was not asked. */
+  /** This is the last known master. It did not respond, or was not queried. */
   | 'unconfirmed'
-  /** All members with a replica have answered, and none of them is the master. */
+  /** All members with a replica have responded, and none of them is the master. */
   | 'none'
-  /** No master is known, but some members with a replica have not answered. */
+  /** No master is known, but some members with a replica have not responded. */
   | 'unknown'
 
 /**
@@ -281,7 +281,7 @@ export interface ReadinessReport {
   /**
    * How many of the replicas that the map places on this node have not caught up with their masters since the process
    * started, or wait for a repair. The cluster map counts as one. Until this is 0, stopping another node may pause or
-   * refuse writes. Requests do not wait for it, so it has no part in `ready`.
+   * reject writes. Requests do not wait for it, so it has no part in `ready`.
    */
   readonly behindCount: number
 }
@@ -346,7 +346,7 @@ export interface RequestReport {
   /** The map epoch at which the request was accepted. If it was never accepted, the epoch at which it was recorded. */
   readonly epoch: number
   /**
-   * `followed`: in effect. `replaced`: was in effect until a newer request took over. `waiting`: cannot be carried out
+   * `followed`: in effect. `replaced`: was in effect until a newer request took over. `waiting`: cannot be executed
    * yet. `dropped`: superseded while it was `waiting`.
    */
   readonly state: 'followed' | 'replaced' | 'waiting' | 'dropped' | 'cancelled'
@@ -358,7 +358,7 @@ export interface SettingsReport {
   readonly node: string
   readonly epoch: number
   /**
-   * Whether the coordinator has answered. If not, the values are those of this node's map, and no origins or requests
+   * Whether the coordinator has responded. If not, the values are those of this node's map, and no origins or requests
    * are known.
    */
   readonly confirmed: boolean
@@ -410,7 +410,7 @@ export interface MapReport {
     readonly merging: boolean
     /**
      * The last recovery after most of the partition's replicas had been lost permanently, or undefined if there was
-     * none. The partition continued with the copy on `member` or, if `empty`, without keys. `term` is different for
+     * none. The partition continued with the replica on `member` or, if `empty`, without keys. `term` is different for
      * each recovery.
      */
     readonly recovery: { readonly member: string; readonly term: number; readonly empty: boolean } | undefined
@@ -510,7 +510,7 @@ export type AdmissionChange =
   /** Cancels all unused invites. With `reopens`, nodes need no invite from now on. */
   | { readonly kind: 'cancel-invites'; readonly reopens: boolean }
   /**
-   * `node` is a member's name, or a peer id. Without `force`, the change is refused if a partition or the map would
+   * `node` is a member's name, or a peer id. Without `force`, the change is rejected if a partition or the map would
    * have no quorum.
    */
   | { readonly kind: 'revoke-node'; readonly node: string; readonly force: boolean }
@@ -518,20 +518,20 @@ export type AdmissionChange =
 /** Who may use the cluster: the tokens, the members, whose keys make their holders administrators, and the invites. */
 export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
 
-/** With `none`, the node is open to every client that a route has let through. */
+/** The permission that a call requires. With `none`, every client that the route has let through may make the call. */
 type CallRight = 'none' | 'admin'
 
 /** A row of `CALLS` or `REPORTS`. `Request` is the list of the method's parameters, without the callback. */
 export interface CallRow<Request extends unknown[], Answer> {
   readonly right: CallRight | ((request: Request) => CallRight)
-  /** The answer while the node is starting, and for a client without the right. */
+  /** Builds the result of a rejected call: while the node is starting, or if the client lacks the permission. */
   readonly refusal: (detail: KvErrorDetail) => Answer
   /**
-   * About what the node spends on the call, in ms, if the route's own work does not outweigh that. The client's time is
+   * The approximate cost of the call, in ms, if the route's own work does not outweigh that. The client's time is
    * charged with it in advance.
    */
   readonly costMs?: number
-  /** Removes the keys from the answer that the client may not read. */
+  /** Removes the keys from the response that the client may not read. */
   readonly redact?: (answer: Answer, isReadable: (key: PlacedKey) => boolean) => Answer
 }
 
@@ -539,30 +539,30 @@ type ReportRow<Answer> = Pick<CallRow<[], Answer>, 'refusal'> & { readonly right
 
 const call = <Request extends unknown[], Answer>(row: CallRow<Request, Answer>): CallRow<Request, Answer> => row
 const report = <Answer>(row: ReportRow<Answer>): ReportRow<Answer> => row
-/** A call that is answered with why the change was not made, or with undefined once it is in effect. */
+/** Declares a call whose result is the error if the change was not made, or undefined once it is in effect. */
 const change = <Request extends [...unknown[], CallOptions]>(row: { readonly right: CallRight }) =>
   call<Request, KvErrorDetail | undefined>({ ...row, refusal: (detail) => detail })
-/** The method returns a function that cancels the call, so that it is not answered any more. */
+/** The method returns a function that cancels the call, so that its callback is not called. */
 const cancellable = <Row>(row: Row) => ({ ...row, isCancellable: true as const })
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
 /** The Redis connections of other members that have a name. */
 export interface NamedClientsReport {
-  /** The name of the node that was asked. */
+  /** The name of the node that serves the call. */
   readonly ownName: string
-  /** All members, in the order of the map. That node and the silent ones have no clients. */
+  /** All members, in the order of the map. The serving node and unresponsive members are listed without clients. */
   readonly members: ReadonlyArray<{ readonly name: string; readonly clients: readonly NamedClient[] }>
 }
 
 /**
  * The calls that wait for a turn of the node, and usually for other nodes. Each is a method of `NodeApi`, which takes
- * the request and then a callback for the answer. `CallOptions` come last in a request. The handlers are in
+ * the request and then a callback for the response. `CallOptions` come last in a request. The handlers are in
  * `../node/local-api.ts`, which does not compile without one for each row.
  */
 export const CALLS = {
   /**
-   * Makes a member leave the cluster, or cancels its leaving (`stay`). `name` is undefined for this node. Answered once
-   * a majority has stored the change, or once it is known that the change failed.
+   * Makes a member leave the cluster, or cancels its leaving (`stay`). `name` is undefined for this node. Completes
+   * once a majority has stored the change, or once it is known that the change failed.
    */
   changeMember: change<[name: string | undefined, change: 'leave' | 'stay', options: ChangeMemberOptions]>({
     right: 'admin'
@@ -570,7 +570,7 @@ export const CALLS = {
   /**
    * Removes members that have been lost permanently, along with their disks. `lost` names all members that cannot be
    * reached; they must all have stopped running. A partition that has no quorum without them continues from the newest
-   * remaining copy; data that only the lost members had is lost. Answered like `changeMember`.
+   * remaining replica; data that only the lost members had is lost. Completes like `changeMember`.
    */
   recover: change<[lost: readonly string[], options: CallOptions]>({ right: 'admin' }),
   /**
@@ -583,48 +583,49 @@ export const CALLS = {
     refusal: failed
   }),
   /**
-   * Begins a plan for this number of partitions, a power of two. Answered once the plan has begun, long before it is
+   * Begins a plan for this number of partitions, a power of two. Completes once the plan has begun, long before it is
    * completed.
    */
   scale: change<[partitions: number, options: CallOptions]>({ right: 'admin' }),
   /** Cancels the current plan and reverts what it has done. */
   cancelPlan: change<[options: CallOptions]>({ right: 'admin' }),
   /**
-   * Adds or revokes a client's token. Answered like `changeMember`, and the other nodes follow as they get the map. A
-   * revocation is answered only once every partition has confirmed it, or else with `revocation_unconfirmed`.
+   * Adds or revokes a client's token. Completes like `changeMember`, and the other nodes follow as they get the map. A
+   * revocation completes only once every partition has confirmed it, or else with `revocation_unconfirmed`.
    */
   changeTokens: change<[change: TokenChange, options: CallOptions]>({ right: 'admin' }),
   /**
-   * Adds or cancels invites, or revokes a node. Answered like `changeTokens`. A revocation with `force` waits for no
+   * Adds or cancels invites, or revokes a node. Completes like `changeTokens`. A revocation with `force` waits for no
    * partition.
    */
   changeAdmission: change<[change: AdmissionChange, options: CallOptions]>({ right: 'admin' }),
   /**
-   * Asks the coordinator which settings the cluster follows, and where they came from. Undefined if the node does not
-   * belong to a cluster yet.
+   * Queries the coordinator for the settings that the cluster follows, and where they came from. Undefined if the node
+   * does not belong to a cluster yet.
    */
   settings: call<[options: CallOptions], SettingsReport | undefined>({ right: 'none', refusal: () => undefined }),
   /**
-   * Answers as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a
+   * Responds as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a
    * client sets `after` to the last epoch that it received from any node. Returns a function that cancels the watch.
    */
   watchMap: cancellable(
     call<[options: CallOptions & { readonly after: number }], MapAnswer>({ right: 'none', refusal: failed, costMs: 1 })
   ),
   /**
-   * Has all members read and compare their data now, and tells within a second how far they are. Without `run` it
-   * begins a new run, or joins one that is under way. To follow a run, the client passes its number to any member.
+   * Has all members read and compare their data now, and reports their progress within a second. Without `run` it
+   * begins a new run, or attaches to one that is in progress. To follow a run, the client passes its number to any
+   * member.
    */
   scrub: call<[run: number | undefined], ScrubAnswer>({ right: 'admin', refusal: failed }),
-  /** Asks the members about themselves. Answered within a second, with what is known by then. */
+  /** Polls the members for their status. Completes within a second, with what is known by then. */
   surveyMembers: call<[], readonly SurveyedMember[]>({ right: 'none', refusal: () => [] }),
-  /** Asks the members which partitions they are the masters of. Answered like `surveyMembers`. */
+  /** Polls the members for the partitions that they are the masters of. Completes like `surveyMembers`. */
   surveyPartitions: call<[], readonly SurveyedPartition[]>({ right: 'none', refusal: () => [] }),
-  /** Like `surveyPartitions`, but asks only the named members, and does not wait for those that have failed. */
+  /** Like `surveyPartitions`, but queries only the named members, and does not wait for those that have failed. */
   surveyMasters: call<[members: readonly string[]], readonly MasterNews[]>({ right: 'none', refusal: () => [] }),
   /**
-   * Asks the members what their clients ask. Answered within half a second, with a report that is at most a second old.
-   * Undefined if the node does not belong to a cluster yet.
+   * Polls the members for their client traffic. Completes within half a second, with a report that is at most a second
+   * old. Undefined if the node does not belong to a cluster yet.
    */
   activity: call<[], ActivityReport | undefined>({
     right: 'none',
@@ -633,20 +634,20 @@ export const CALLS = {
       found && { ...found, hotKeys: found.hotKeys.filter(isReadable), slowKeys: found.slowKeys.filter(isReadable) }
   }),
   /**
-   * Asks the other members for their Redis connections that have a name. Members that stay silent for a second are left
-   * out. Answered within two seconds, with at most 4 MiB.
+   * Queries the other members for their Redis connections that have a name. Members that stay silent for a second are
+   * left out. Completes within two seconds, with at most 4 MiB.
    */
   namedClients: call<[], NamedClientsReport>({ right: 'admin', refusal: () => ({ ownName: '', members: [] }) })
 }
 
 /**
- * What the node tells at once, without asking other nodes. Each is a method of `NodeApi` without parameters, which
- * `../node/local-api.ts` implements.
+ * The reports that a node returns synchronously, from local state. Each is a method of `NodeApi` without parameters,
+ * which `../node/local-api.ts` implements.
  */
 export const REPORTS = {
   /**
-   * From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not
-   * belong to a cluster yet.
+   * The access list from this node's map, at no cost: it is the same object until the map changes. Undefined if the
+   * node does not belong to a cluster yet.
    */
   accessList: report<AccessList | undefined>({ right: 'admin', refusal: () => undefined }),
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
@@ -692,7 +693,7 @@ export type ReportMethods = { [Name in keyof typeof REPORTS]: () => ReturnType<(
  */
 export interface NodeApi extends CallMethods, ReportMethods {
   /**
-   * Transactions, scans and watches. `get` and `write` are the short way to the same store for one UTF-8 key of
+   * Transactions, scans and watches. `get` and `write` are the fast path to the same store for one UTF-8 key of
    * database 0.
    */
   readonly store: StoreApi
@@ -700,14 +701,14 @@ export interface NodeApi extends CallMethods, ReportMethods {
   get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void
   /**
    * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas
-   * are asked, and only once. A collection, or a key that needs more, is left out, with all later keys of its
+   * are tried, and only once. A collection, or a key that needs more, is left out, with all later keys of its
    * partition: the caller has to read those the usual way.
    */
   getNearby(request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
   write(operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void
 }
 
-/** The longest deadline that a client may ask for, shown in `/status`. */
+/** The longest deadline that a client may request, shown in `/status`. */
 export const TIMEOUT_MS_MAX = 60_000
 /** The default of `network.redis_timeout`. It is long, because Redis clients hand every error to the application. */
 export const REDIS_TIMEOUT_MS_DEFAULT = 30_000

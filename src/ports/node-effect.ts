@@ -6,15 +6,15 @@ import type { Completion, NodeInput } from './node-input.js'
 import type { AddressSource, ChannelName, SnapshotFrames, Transport } from './transport.js'
 
 /**
- * A change, or a slow read, that a node asks of its disk or its network. Each kind stands for one method of `Disk` or
- * `Transport`, which documents the fields. The results come back as inputs.
+ * A change, or a slow read, that a node requests from its disk or its network. Each kind stands for one method of
+ * `Disk` or `Transport`, which documents the fields. The results come back as inputs.
  */
 export type NodeEffect =
   /** The result is the input `flushed`. */
   | { readonly kind: 'write-batch'; readonly operations: readonly DiskOperation[] }
   /**
    * The result is the input `work-done` with this `completion`, or `clear-failed`. The disk calls `isAwaited` while it
-   * deletes, to set its pace.
+   * deletes, to throttle itself.
    */
   | {
       readonly kind: 'clear-range'
@@ -77,7 +77,7 @@ export type TransportReader = Pick<
   'self' | 'multiaddrs' | 'isConnected' | 'peerAt' | 'relayOf' | 'arrivedValueBytes'
 >
 
-/** Carries out a node's effects, in production and in the simulator. */
+/** Executes a node's effects, in production and in the simulator. */
 export class EffectRunner implements Effects {
   readonly #disk: Disk
   readonly #transport: Transport

@@ -8,8 +8,8 @@ import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
 
 /**
- * All inputs of a node. The node's main loop handles them in the order of arrival. One pass of the loop (a turn)
- * handles all that are waiting.
+ * All inputs of a node. The node's main loop handles them in the order of arrival. One turn handles all that are
+ * waiting.
  */
 export type NodeInput =
   | TransportInput
@@ -70,7 +70,7 @@ export type Completion =
     }
   /** The disk has found these records by itself (`Disk.reportDamageTo`). */
   | { readonly kind: 'damage-found'; readonly found: readonly Damage[] }
-  /** The next of the large pages that scans have read may be answered. */
+  /** The next of the large pages that scans have read may be returned. */
   | { readonly kind: 'large-page-due' }
   /** The state for an outgoing snapshot could not be read from the disk. */
   | { readonly kind: 'snapshot-unreadable'; readonly partition: PartitionId; readonly reason: string }

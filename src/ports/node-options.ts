@@ -19,18 +19,20 @@ export interface ReplicaGroup {
 }
 
 /**
- * How a node was started, which decides whether it may found a cluster (`src/core/cluster-map/FOUNDING.md`,
- * "Founding").
+ * How a node was started, which decides whether it may bootstrap a cluster (`src/core/cluster-map/BOOTSTRAP.md`,
+ * "Bootstrap protocol").
  */
 export type NodeOrigin =
   /**
-   * Started without a configuration and without an address to join: founds a cluster of its own, unless its disk
+   * Started without a configuration and without an address to join: bootstraps a cluster of its own, unless its disk
    * already belongs to a cluster.
    */
   | { readonly kind: 'lone'; readonly partitions: number; readonly replicas: number }
-  /** Started with addresses to join: never founds a cluster. */
+  /** Started with addresses to join: never bootstraps a cluster. */
   | { readonly kind: 'joiner' }
-  /** Started with `expect`: joins a cluster that it finds, or else founds one once `count` such nodes have agreed. */
+  /**
+   * Started with `expect`: joins a cluster that it finds, or else bootstraps one once `count` such nodes have agreed.
+   */
   | { readonly kind: 'expecting'; readonly count: number; readonly partitions: number; readonly replicas: number }
   /** One of the nodes that the configuration lists. */
   | {
@@ -67,11 +69,11 @@ export interface NodeOptions {
   readonly join: readonly Multiaddr[]
   /** Whether the node also looks for others on the local network. */
   readonly mdns?: boolean | undefined
-  /** Whether the transport lets only those connect who know a secret. */
+  /** Whether the transport accepts only peers that know the cluster's secret. */
   readonly hasSecret?: boolean | undefined
   readonly invite?: OwnInvite | undefined
   /**
-   * Whether this is a member without copies (`src/node/peers/DESIGN.md`, "Members without copies"). Its `origin` is
+   * Whether this is a member without replicas (`src/node/peers/DESIGN.md`, "Members without replicas"). Its `origin` is
    * then `joiner`, and no earlier process may have had its `peer`.
    */
   readonly hasNoCopies?: boolean
@@ -79,8 +81,8 @@ export interface NodeOptions {
   readonly http: string
   readonly version: string
   /**
-   * The cluster version that this node says it knows. Default: `CLUSTER_VERSION_KNOWN`. Tests raise it to play the next
-   * version.
+   * The cluster version that this node says it knows. Default: `CLUSTER_VERSION_KNOWN`. Tests raise it to simulate the
+   * next version.
    */
   readonly knownClusterVersion?: number | undefined
   readonly tuning: NodeTuning
@@ -91,6 +93,6 @@ export interface NodeOptions {
   readonly memoryBytes?: number | undefined
   /** Unique text that seeds the node's random numbers. */
   readonly seed: string
-  /** A random cluster id, to be used if this node founds a cluster. */
+  /** A random cluster id, to be used if this node bootstraps a cluster. */
   readonly freshClusterId: ClusterId
 }

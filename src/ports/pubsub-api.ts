@@ -1,4 +1,4 @@
-/** Publish/subscribe across the cluster, as every door of a node uses it (`../node/pubsub/DESIGN.md`). */
+/** Publish/subscribe across the cluster, as every endpoint of a node uses it (`../node/pubsub/DESIGN.md`). */
 import { SENTINEL_EVENTS } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { CallOptions, Requester } from './requester.js'
@@ -14,23 +14,24 @@ export interface Topic {
 }
 
 /**
- * Only administrators may publish there. So any token may subscribe, and no other node's confirmation is waited for.
+ * Whether the topic is a Sentinel event channel. Only administrators may publish there. So any token may subscribe, and
+ * no other node's confirmation is waited for.
  */
 export const isSentinelEvent = ({ kind, name }: Topic): boolean =>
   kind !== 'shard' && name.length < 32 && SENTINEL_EVENTS.has(String.fromCharCode(...name))
 
-/** Its bytes must never change. */
+/** A published message. Its bytes must never change. */
 export interface Publication {
   readonly kind: 'channel' | 'shard'
   readonly channel: Uint8Array
   readonly payload: Uint8Array
 }
 
-/** A subscriber over HTTP or in the library is cut off when so many bytes of messages wait for it. */
+/** A subscriber over HTTP or in the library is disconnected when this many bytes of messages wait for it. */
 export const UNREAD_MESSAGES_BYTES_MAX = 16 * 1024 * 1024
 
 /**
- * Where messages may have been lost. `local`: the subscriber's own node was cut off, or has lost keyspace
+ * Where messages may have been lost. `local`: the subscriber's own node was isolated, or has lost keyspace
  * notifications. `remote`: another node has failed or has learned of the subscription late, or a publisher's node has
  * lost messages.
  */
@@ -41,17 +42,17 @@ export interface Subscriber {
   readonly requester?: Requester | undefined
   /**
    * Called once for each of its topics that a publication matches, with the same `publication` object for all
-   * subscribers. It must not wait or throw: a door cuts off a subscriber that is too slow.
+   * subscribers. It must not wait or throw: an endpoint disconnects a subscriber that is too slow.
    */
   deliver(publication: Publication, topic: Topic): void
   /**
-   * It may have missed messages that were published before now. Called when an interruption is detected, and again when
-   * it is over, but never before its first `subscribe` is done. It must not wait or throw.
+   * The subscriber may have missed messages that were published before now. Called when an interruption is detected,
+   * and again when it is over, but never before its first `subscribe` is done. It must not wait or throw.
    */
   gap(cause: GapCause): void
   /**
-   * Called in place of `deliver` once `requester` has lapsed. All its topics are removed by then. To learn of it also
-   * while nothing is published, a door uses `Gate.whenLapsed`.
+   * Called in place of `deliver` once `requester` is invalidated. All its topics are removed by then. To learn of it
+   * also while nothing is published, an endpoint uses `Gate.whenLapsed`.
    */
   ended?(detail: KvErrorDetail): void
 }
@@ -70,15 +71,15 @@ export interface TopicCount {
 export interface PubSubApi {
   /**
    * Deliveries may begin before `done`. That is called once every reachable member has confirmed, and the watches for
-   * keyspace notifications have begun, or after 2 s. A
-   * failure means that a limit was reached, and that none of the topics was added.
+   * keyspace notifications have begun, or after 2 s. A failure means that a limit was reached, and that none of the
+   * topics was added.
    */
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void
   /** Deliveries end at once. `done` waits as for `subscribe`, so that all nodes' counts are right by then. */
   unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void
   /**
-   * Calls of one node arrive everywhere in their order. The answer counts the subscriptions of all connected nodes. It
-   * is late while a link is full, which is how a fast publisher is held back.
+   * One node's publications arrive everywhere in order. The result counts the subscriptions of all connected nodes. It
+   * is delayed while a link is full, which applies backpressure to a fast publisher.
    */
   publish(publication: Publication, options: CallOptions, answer: (answer: PublishAnswer) => void): void
   /**
@@ -90,13 +91,13 @@ export interface PubSubApi {
   subscriberCount(topic: Topic): number
   /** The topics that have subscribers on this node or a connected one. */
   topics(kind: TopicKind): readonly TopicCount[]
-  /** How many those are, without the cost of listing them. */
+  /** The number of `topics`, without the cost of listing them. */
   topicCount(kind: TopicKind): number
   /** Which keyspace notifications this node's subscribers get, in the letters of Redis' `notify-keyspace-events`. */
   notificationFlags(): string
   /**
-   * Holds until the node stops. Before the first call, only topics that begin with `__key` get notifications, and from
-   * then on all that match them, such as `*`.
+   * Sets the flags until the node stops. Before the first call, only topics that begin with `__key` get notifications,
+   * and from then on all that match them, such as `*`.
    * @returns why nothing was changed: the node is starting, or the client is no administrator
    */
   setNotificationFlags(flags: string): KvErrorDetail | undefined

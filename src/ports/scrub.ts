@@ -1,28 +1,28 @@
 import type { ScrubFinding, ScrubProgress } from '../../protocols/cluster/messages.js'
 import type { Failed } from './store-api.js'
 
-/** How whole the copies on one node are, as far as its scrubber knows (`src/node/scrub/DESIGN.md`). */
+/** The integrity of the replicas on one node, as far as its scrubber knows (`src/node/scrub/DESIGN.md`). */
 export interface ScrubHealth {
   /** The period of the background scrub in ms, or 0 if it is turned off. */
   readonly intervalMs: number
   /**
-   * For how many ms the bucket that has waited longest has not been read here. A copy that has just arrived counts as
-   * read then, so a young cluster has a small age. It is normally a little above `intervalMs` just before a round.
+   * The time since the least recently scrubbed bucket was read, in ms. A replica that has just arrived counts as read
+   * then, so a young cluster has a small age. It is normally a little above `intervalMs` just before a round.
    */
   readonly ageMs: number
-  /** The buckets with a copy on this node, and how many of them wait to be read now. */
+  /** The buckets with a replica on this node, and how many of them wait to be read now. */
   readonly bucketCount: number
   readonly dueCount: number
   /** Buckets with damage that is not known to be repaired, also from before a restart. */
   readonly damagedBuckets: readonly number[]
   /**
-   * Buckets in which this copy is well-formed, but was outvoted or differs from another one without a majority, or
+   * Buckets in which this replica is well-formed, but was outvoted or differs from another one without a majority, or
    * whose records contradict their count.
    */
   readonly differingBuckets: readonly number[]
   /** What is wrong with a record outside the buckets that could not be written again. Absent if there is none. */
   readonly ownDamage?: string
-  /** Since the process started. */
+  /** Counted since the process started. */
   readonly counts: ScrubCounts
 }
 
@@ -31,7 +31,7 @@ export interface ScrubCounts {
   readonly readBytes: number
   /** How often a bucket of this node was found to differ. */
   readonly differences: number
-  /** How often a replica of this node was given up for a new copy, because it was outvoted. */
+  /** How often a replica of this node was resynced, because it was outvoted. */
   readonly refills: number
   /** Damaged records outside the buckets, such as votes and logs, that were written again or dropped. */
   readonly rewritten: number
@@ -59,16 +59,16 @@ export interface ScrubFindingReport extends Pick<ScrubFinding, 'kind' | 'state' 
   /** Both are absent for a record outside the buckets. `partition` is its position in the key space. */
   readonly bucket?: number
   readonly partition?: number
-  /** Both are present if a client's key is concerned, and `database` alone for a piece of a collection. */
+  /** Both are present if a client's key is concerned, and `database` alone for a part of a collection. */
   readonly database?: number
   readonly key?: Uint8Array
 }
 
 export interface ScrubbedMember {
   readonly name: string
-  /** An `absent` member is known to be dead, or its disk hangs. A `silent` one did not answer in time. */
+  /** An `absent` member is known to be dead, or its disk hangs. A `silent` one did not respond in time. */
   readonly answer: 'given' | 'silent' | 'absent'
-  /** Present if the answer was `given`. */
+  /** Present if `answer` is `given`. */
   readonly progress?: Omit<ScrubProgress, 'findings'> & { readonly findings: readonly ScrubFindingReport[] }
 }
 

@@ -1,6 +1,6 @@
 import type { DiskDone } from './disk.js'
 
-/** Asks for the bytes of a segment from `offset` on, as many as `into` has space for. */
+/** A read of the bytes of a segment from `offset` on, as many as `into` has space for. */
 export interface SegmentRead {
   readonly segment: number
   readonly offset: number
@@ -14,11 +14,11 @@ export interface SegmentRead {
 export interface SegmentFiles {
   /** The numbers of the files, in ascending order. */
   list(): number[]
-  /** What error messages call a file. */
+  /** The name of a file, for error messages. */
   nameOf(segment: number): string
-  /** In bytes. This may be more than was written, and the rest may be anything. @throws {DiskError} */
+  /** The file's size in bytes. This may be more than was written, and the rest may be anything. @throws {DiskError} */
   sizeOf(segment: number): number
-  /** Blocks until the bytes are there. @throws {DiskError} */
+  /** Blocks until the bytes have been read. @throws {DiskError} */
   read(read: SegmentRead): void
   readLater(reads: readonly SegmentRead[], done: DiskDone): void
   /**
@@ -31,6 +31,6 @@ export interface SegmentFiles {
    * @param recycled the file to rename, with its old bytes; undefined for an empty one
    */
   create(segment: number, recycled: number | undefined, done: DiskDone): void
-  /** The file may be back after a crash. */
+  /** Deletes a file. The file may reappear after a crash. */
   remove(segment: number, done: DiskDone): void
 }

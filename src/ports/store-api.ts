@@ -1,7 +1,7 @@
 /**
  * The store as its clients see it: transactions, programs, scans, clears, counts and watches. HTTP and the simulator's
  * clients use only this, and add no meaning of their own. Every method checks its arguments, so bad input gets a
- * `failed` answer. Callbacks are called exactly once, possibly before the call returns.
+ * `failed` result. Callbacks are called exactly once, possibly before the call returns.
  */
 import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
 import type {
@@ -31,16 +31,16 @@ export interface StoreOptions extends CallOptions {
   /** For requests that only read. Default: `linearizable`. */
   readonly consistency?: Consistency
   /**
-   * Only for `transact`: is told how the answer came about, before the answer. Not called if the transaction is refused
+   * Only for `transact`: receives the request's trace, before the result. Not called if the transaction is rejected
    * without being routed.
    */
   readonly onTrace?: ((trace: RequestTrace) => void) | undefined
 }
 
-/** One attempt to have a request answered by a replica on `node`, which may be this node. */
+/** One attempt to have a request served by a replica on `node`, which may be this node. */
 export interface RequestHop {
   readonly node: string
-  /** Until its answer was here, or it was given up. */
+  /** The time until the response arrived or the attempt was aborted. */
   readonly ms: number
   /** Why the attempt failed, or undefined if it did not. */
   readonly failure: string | undefined
@@ -53,8 +53,8 @@ export interface RequestTrace {
   readonly partition: number
   readonly hops: readonly RequestHop[]
   /**
-   * What the replica that answered says (`ReplicaTrace`). Undefined after a failure, and for a forwarded request during
-   * an upgrade.
+   * The trace of the replica that served the request (`ReplicaTrace`). Undefined after a failure, and for a forwarded
+   * request during an upgrade.
    */
   readonly replica:
     | {
@@ -68,7 +68,7 @@ export interface RequestTrace {
 }
 
 /**
- * A conflict and an invalid operation are answers, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0
+ * A conflict and an invalid operation are results, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0
  * unless the read is `local`.
  */
 export type TransactionAnswer =
@@ -76,8 +76,8 @@ export type TransactionAnswer =
   | Failed
 
 /**
- * `late`: this copy has changed nothing, because the partition's logged time, `timeMs`, is beyond the deadline. Unless
- * it is beyond it by `BLOCK_DEADLINE_MS_MAX` or more, no earlier copy has been applied either.
+ * `late`: this attempt has changed nothing, because the partition's logged time, `timeMs`, is beyond the deadline.
+ * Unless it is beyond it by `BLOCK_DEADLINE_MS_MAX` or more, no earlier attempt has been applied either.
  */
 export type BlockAnswer =
   | (BlockResult & { readonly kind: 'block' })
@@ -89,7 +89,7 @@ export type BlockAnswer =
 export interface ProgramRequest extends Pick<Program, 'database' | 'protocol' | 'steps' | 'rights' | 'replyBytesMax'> {
   /** All scripts that the steps name, each with its text. */
   readonly scripts?: Program['scripts']
-  /** Even if it only reads, it comes after the blocked commands that were just woken. That takes a commit. */
+  /** If set, even a read-only program runs after the blocked commands that were just woken. That takes a commit. */
   readonly isOrdered?: boolean
   /** The caller publishes messages after the commit. So an unknown outcome causes a gap, as it does with scripts. */
   readonly hasMessages?: boolean
@@ -107,7 +107,7 @@ export interface BlockingRequest extends Pick<Program, 'database' | 'protocol'> 
   readonly step: ProgramStep
   readonly keys: readonly ByteString[]
   readonly type: CollectionType
-  /** Infinity for no limit. */
+  /** How long the command may block. Infinity for no limit. */
   readonly waitMs: number
 }
 
@@ -135,14 +135,14 @@ export interface ScanRequest {
   readonly withValues: boolean
   /**
    * 1 to `SCAN_LIMIT_MAX`. A page has fewer keys if it is the last one, or if its keys and values would take more than
-   * a few MiB. It may also have fewer, even none, if half of the timeout was spent on passing over keys that have
-   * ended. Only a missing cursor marks the end.
+   * a few MiB. It may also have fewer, even none, if half of the timeout was spent on skipping keys that have expired
+   * or were cleared. Only a missing cursor marks the end.
    */
   readonly limit: number
   /** The cursor of the page before, which had the same request otherwise. It is valid at every node of the cluster. */
   readonly cursor?: string | undefined
   /**
-   * Only with the order `any`: cursors are whole numbers below 2^53, in decimal, as in Redis' SCAN, and "0" is the
+   * Only with the order `any`: cursors are integers below 2^53, in decimal, as in Redis' SCAN, and "0" is the
    * beginning. A key may then come twice, if the node that made a cursor is gone.
    */
   readonly hasNumericCursor?: boolean | undefined
@@ -151,7 +151,10 @@ export interface ScanRequest {
 /** About how much memory the objects of a `ScannedKey` take, besides the bytes of its key and value. */
 export const SCANNED_KEY_OVERHEAD_BYTES = 300
 
-/** Never changes, nor do its bytes. A later page may have the same object again, if the key is as it was. */
+/**
+ * A key in a scan's page. The object and its bytes are immutable. A later page may have the same object again, if the
+ * key is as it was.
+ */
 export interface ScannedKey {
   readonly key: Uint8Array
   readonly revision: Revision
@@ -181,7 +184,7 @@ export type ScanAnswer =
 
 /**
  * A whole database is cleared at once in each partition. A prefix is deleted page by page, which is not atomic, and the
- * timeout then holds for each step. A clear that fails after it has changed something is answered with `write_unknown`.
+ * timeout then holds for each step. A clear that fails after it has changed something returns `write_unknown`.
  */
 export type ClearRequest =
   | { readonly database: 'all' }
@@ -197,22 +200,25 @@ export type CountAnswer = { readonly kind: 'count'; readonly keyCount: number; r
 
 /**
  * The steps in which a backup reads a partition at one point of its log. `hold` keeps the present state of a bucket and
- * the later ones of its partition. The other two may be asked of any node, and repeated. They fail with `export_gone`
- * if the state is no longer kept.
+ * the later ones of its partition. The other two may be sent to any node, and retried. They fail with `export_gone` if
+ * the state is no longer kept.
  */
 export type ExportRequest =
   | { readonly step: 'hold'; readonly bucket: Bucket }
-  /** Without `buckets`, `database` and `prefix`, all keys are read. A cursor needs those of the page that gave it. */
+  /**
+   * Without `buckets`, `database` and `prefix`, all keys are read. A cursor needs the same filters as the page that
+   * returned it.
+   */
   | ({ readonly step: 'read'; readonly id: string; readonly cursor: Uint8Array | undefined } & Partial<
       Pick<HeldQuery, 'buckets' | 'database' | 'prefix'>
     >)
   | { readonly step: 'release'; readonly id: string }
 
-/** `release` is answered with an empty last page. */
+/** `release` returns an empty last page. */
 export type ExportAnswer =
   /**
-   * `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the asked node
-   * does not know the time.
+   * `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the serving
+   * node does not know the time.
    */
   | ({ readonly kind: 'held'; readonly id: string; readonly clusterId: string; readonly aheadMs: number } & Omit<
       HoldResult,
@@ -240,7 +246,7 @@ export interface WatchRequest {
   readonly since?: string | undefined
   /** Whether changes have the value before them. */
   readonly withPrevious: boolean
-  /** Whether a reader that falls behind gets only the newest change of each key, instead of being cut off. */
+  /** Whether a reader that falls behind gets only the newest change of each key, instead of being disconnected. */
   readonly latestOnly: boolean
   readonly requester?: Requester | undefined
 }
@@ -285,7 +291,7 @@ export type WatchEvent =
   | { readonly kind: 'reset' }
   | { readonly kind: 'current'; readonly position: string }
   /**
-   * The last event. If there is a `position`, a new watch can continue from it. A watch that is refused gets only this
+   * The last event. If there is a `position`, a new watch can continue from it. A watch that is rejected gets only this
    * event.
    */
   | { readonly kind: 'ended'; readonly detail: KvErrorDetail; readonly position: string | undefined }
@@ -318,13 +324,13 @@ export interface StoreApi {
    * @returns cancels the command. It then fails with `stopping`, unless it has just taken an element
    */
   runBlocking(request: BlockingRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void): () => void
-  /** Atomic, with one revision. A repetition through any node gets the first result, or is `late`. */
+  /** Writes a block atomically, with one revision. A retry through any node gets the first result, or is `late`. */
   writeBlock(block: Block, options: StoreOptions, answer: (answer: BlockAnswer) => void): void
   /** A key that exists throughout a scan is in exactly one of its pages. */
   scan(request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void
   clear(request: ClearRequest, options: StoreOptions, answer: (answer: ClearAnswer) => void): void
   count(database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void
-  /** An export has every write that was acknowledged before it was asked for. It has the keys of all databases. */
+  /** An export has every write that was acknowledged before it was requested. It has the keys of all databases. */
   export(request: ExportRequest, options: StoreOptions, answer: (answer: ExportAnswer) => void): void
   /** The changes of one partition come in the order of its log, each once. */
   watch(request: WatchRequest, reader: WatchReader): WatchHandle
@@ -432,7 +438,7 @@ export function storeApiOf(take: (call: StoreCall) => void): StoreApi {
   }
 }
 
-/** Answers a call with a failure. */
+/** Rejects a call with an error. */
 export function refuseCall(call: StoreCall, detail: KvErrorDetail): void {
   if ('answer' in call) call.answer({ kind: 'failed', detail })
   else if (call.call === 'watch') call.reader.event({ kind: 'ended', detail, position: undefined })

@@ -1,12 +1,12 @@
 /** A machine's wall clock. It may be wrong by any amount, and may jump in both directions. */
 export interface WallClock {
   /**
-   * What to add to the monotonic time of a turn to get the wall clock's reading, in ms since 1970. It changes only if
+   * What to add to the monotonic time of a turn to get the wall clock's reading, as Unix time in ms. It changes only if
    * the clock is set or drifts.
    */
   offsetMs(): number
   /**
-   * Only for a lone node in an application's tests: the time of its store, in whole ms since 1970, in place of any
+   * Only for a lone node in an application's tests: the time of its store, as integer Unix time in ms, in place of any
    * estimate. It stands still until the test advances it.
    */
   readonly testTimeMs?: number | undefined
@@ -15,14 +15,14 @@ export interface WallClock {
 /** A node's one estimate of the time, for all its partitions. `ClusterTime` implements this interface. */
 export interface TimeEstimate {
   /**
-   * Whether enough members' clocks have been heard to rule out that a minority of wrong clocks decides the estimate.
+   * Whether enough members' clocks have been sampled to rule out that a minority of wrong clocks decides the estimate.
    * While this is false, `timeMs` is only a guess: a master must not log it, because logged time never goes back, and
    * writes that need the time have to wait.
    */
   readonly isKnown: boolean
   /**
-   * The estimate at the monotonic time `nowMs`, in whole ms since 1970, from 0 to `TIME_MS_MAX`. It goes back if most
-   * members' clocks are set back.
+   * The estimate at the monotonic time `nowMs`, as integer Unix time in ms, from 0 to `TIME_MS_MAX`. It goes back if
+   * most members' clocks are set back.
    */
   timeMs(nowMs: number): number
 }

@@ -34,7 +34,7 @@ export const databaseProblem = (database: number): KvErrorDetail | undefined =>
     : bad('db', `${database} is not a whole number from 0 to ${DATABASE_MAX}`)
 
 /**
- * Why a transaction is refused, or undefined if it is within the limits. Whether its keys belong together is not
+ * Why a transaction is rejected, or undefined if it is within the limits. Whether its keys belong together is not
  * checked here.
  */
 export function transactionProblem(transaction: Transaction): KvErrorDetail | undefined {
@@ -77,8 +77,8 @@ function checkProblem(check: Check): KvErrorDetail | undefined {
 
 function operationProblem({ op, value, by, expiry }: AnyOperation): KvErrorDetail | undefined {
   const { fields } = definitionOf(op)
-  // The types rule these three out, but JavaScript callers have none. No replica could decode such an operation, and
-  // all would stop at its entry.
+  // The types rule out the next three errors, but JavaScript callers are not type-checked. No replica could decode such
+  // an operation, and all would stop at its entry.
   if (fields.value !== undefined && value === undefined) return bad('value', `is missing in the operation "${op}"`)
   if (fields.by !== undefined && by === undefined) return bad('by', `is missing in the operation "${op}"`)
   if (!allowsExpiry(fields, expiry))

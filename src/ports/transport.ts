@@ -2,7 +2,7 @@ import type { Bytes, Multiaddr, PeerId } from '../base/index.js'
 
 /**
  * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` carries the same
- * kinds of messages as `replication`. Votes, heartbeats and answers use `urgent` while large entries fill the
+ * kinds of messages as `replication`. Votes, heartbeats and responses use `urgent` while large entries fill the
  * `replication` stream. `values` carries the `kv` messages that contain a large value.
  */
 export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv' | 'values' | 'pubsub'
@@ -12,17 +12,17 @@ export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 
  * away by waiting.
  */
 export const WRONG_SECRET =
-  "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/how-to/the-secret.md"
+  "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/how-to/secret-rotation.md"
 
-/** The reason of a `dial-failed` if a node with the same secret has answered, but not the expected one. */
+/** The reason of a `dial-failed` if a node with the same secret has responded, but not the expected one. */
 export const OTHER_NODE_ANSWERS = 'another node answers at this address'
 
 /** A node keeps reservations at no more than this many relays (`Transport.useRelays`). */
 export const RELAYS_MAX = 3
-/** How many members besides its own relays a node asks in one dial. The peer may have chosen other relays. */
+/** How many members besides its own relays a node tries in one dial. The peer may have chosen other relays. */
 export const OTHER_RELAYS_MAX = 2
 
-/** The reason of a `dial-failed` if this node itself answers at the address. */
+/** The reason of a `dial-failed` if this node itself responds at the address. */
 export const DIALLED_SELF = 'self'
 
 /** The source that stands for the nodes of the local network which have this node's secret. */
@@ -34,7 +34,10 @@ export type AddressSource = Multiaddr | typeof LAN
 /** A source gives at most this many addresses: the first in sorted order, so that all nodes get the same ones. */
 export const SOURCE_ADDRESSES_MAX = 64
 
-/** What a source stands for at the moment. A name that does not exist has no addresses, which is no error. */
+/**
+ * The addresses that a source resolves to at the moment. A name that does not exist has no addresses, which is no
+ * error.
+ */
 export interface Resolution {
   /** IP addresses, with `/p2p/…` if the source tells the peer. This node's own may be among them. */
   readonly multiaddrs: readonly Multiaddr[]
@@ -64,8 +67,8 @@ export type TransportInput =
     }
   /**
    * The peer or address could not be dialled, and frames queued for it were dropped. `refused` is true if the host
-   * refused the connection, which shows that the peer's process is not running there. What a relay answers
-   * never makes it true, and it is false for a peer whose last connection was relayed.
+   * refused the connection, which shows that the peer's process is not running there. A relay's response never makes it
+   * true, and it is false for a peer whose last connection was relayed.
    */
   | {
       readonly kind: 'dial-failed'
@@ -75,9 +78,9 @@ export type TransportInput =
     }
   /** One frame from a peer. The node may keep its bytes, because the transport does not reuse them. */
   | { readonly kind: 'frame'; readonly peer: PeerId; readonly channel: ChannelName; readonly payload: Uint8Array }
-  /** The DHT returned addresses of a peer (an answer to `findAddresses` or `discover`). */
+  /** The DHT returned addresses of a peer (a result of `findAddresses` or `discover`). */
   | { readonly kind: 'peer-found'; readonly peer: PeerId; readonly multiaddrs: readonly Multiaddr[] }
-  /** The answer to `resolve`. */
+  /** The result of `resolve`. */
   | ({ readonly kind: 'resolved'; readonly source: AddressSource } & Resolution)
   /** A trusted peer opened a snapshot stream. Its frames follow one by one, each requested by `snapshotNext`. */
   | { readonly kind: 'snapshot-opened'; readonly stream: number; readonly peer: PeerId }
@@ -116,16 +119,16 @@ export interface Transport {
   /** Replaces the addresses at which a peer is dialled. It is enough if one of them works. */
   setAddresses(peer: PeerId, multiaddrs: readonly Multiaddr[]): void
   /**
-   * Dials an address, with or without `/p2p/…`; answers with `peer-connected` or `dial-failed`. If the address is being
-   * dialled already, both calls share one answer. A peer that is connected is not dialled again.
+   * Dials an address, with or without `/p2p/…`; reports `peer-connected` or `dial-failed`. If the address is being
+   * dialled already, both calls share one result. A peer that is connected is not dialled again.
    */
   dial(multiaddr: Multiaddr): void
   /**
-   * The peer that the address names, if it is connected. For an address without `/p2p/…`: the peer that answered the
+   * The peer that the address names, if it is connected. For an address without `/p2p/…`: the peer that accepted the
    * last `dial` there, until that connection closes.
    */
   peerAt(multiaddr: Multiaddr): PeerId | undefined
-  /** Finds the addresses of a source. Each call is answered with one `resolved`, which may take many seconds. */
+  /** Finds the addresses of a source. Each call results in one `resolved`, which may take many seconds. */
   resolve(source: AddressSource): void
   /** Closes the connection after all frames that are queued for the peer have been sent. */
   hangUp(peer: PeerId): void
@@ -143,10 +146,10 @@ export interface Transport {
    * and each of the two trusts the other as a member. A relay is not dialled for it.
    *
    * Every transport is a relay for the members that are connected to it directly. Relayed addresses are never
-   * announced: if a dial for `send` fails at the peer's own addresses, the transport asks its relays in this order, and
-   * then `OTHER_RELAYS_MAX` other directly connected members, different ones each time. One that holds a reservation of
-   * the peer connects the two. A relayed peer is dialled directly now and then. Once either side succeeds, the direct
-   * connection replaces the relayed one, and nothing is reported.
+   * announced: if a dial for `send` fails at the peer's own addresses, the transport tries its relays in this order,
+   * and then `OTHER_RELAYS_MAX` other directly connected members, different ones each time. One that holds a
+   * reservation of the peer connects the two. A relayed peer is dialled directly now and then. Once either side
+   * succeeds, the direct connection replaces the relayed one, and nothing is reported.
    */
   useRelays(peers: readonly PeerId[]): void
   /** The member through which a peer is connected. Undefined if it is connected directly, or not at all. */

@@ -222,8 +222,8 @@ const FIXED_TUNING = {
    */
   appendEntriesMax: 256,
   /**
-   * The pace of the background scrub while the node has clients (`src/node/scrub/DESIGN.md`, "The pace"). A higher
-   * value lets a node with much data keep its period; a lower one takes less from the clients.
+   * The rate limit of the background scrub while the node has clients (`src/node/scrub/DESIGN.md`, "Throttling"). A
+   * higher value lets a node with much data keep its period; a lower one takes less from the clients.
    */
   scrubBytesPerSecond: 1024 * 1024
 }
@@ -239,31 +239,31 @@ const MEMORY_TUNING = {
   logMemoryBytes: 64 * 1024 * 1024,
   /** A replica's share of `logRetainBytes` is at most this many bytes. */
   logBytesMax: 4 * 1024 * 1024,
-  /** Bytes of uncommitted entries above which a master refuses the writes to a partition. */
+  /** Bytes of uncommitted entries above which a master rejects the writes to a partition. */
   uncommittedBytesMax: 16 * 1024 * 1024,
   /**
    * A request waits while its partition has no known master. Once the values in all such requests add up to this many
-   * bytes, further such requests are refused. The rest of the HTTP server's budget for request bodies
+   * bytes, further such requests are rejected. The rest of the HTTP server's budget for request bodies
    * (`HttpOptions.bodiesBytesMax`) is reserved for partitions with a master.
    */
   unroutedBytesMax: 40 * 1024 * 1024,
   /**
-   * Snapshots that a node installs at once. Further streams wait for a free slot, or until their senders give up
+   * Snapshots that a node installs at once. Further streams wait for a permit, or until their senders time out
    * (`snapshotLimits.stallMs`).
    */
   snapshotInstallsMax: 8,
   /**
    * Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, after
-   * these answers have been sent.
+   * these responses have been sent.
    */
   turnReadBytesMax: 4 * 1024 * 1024,
   /**
-   * If events of more than this many bytes wait for all readers of watches together, the readers with the most are cut
-   * off.
+   * If events of more than this many bytes wait for all readers of watches together, the readers with the most are
+   * disconnected.
    */
   watchQueuesBytesMax: 64 * 1024 * 1024,
   /**
-   * Bytes that watches may take without their waiting events; further watches are refused. Enough for some 50,000 of
+   * Bytes that watches may take without their waiting events; further watches are rejected. Enough for some 50,000 of
    * one short key each.
    */
   watchesBytesMax: 96 * 1024 * 1024,
@@ -353,7 +353,7 @@ export const defaultTuning = nodeTuningOf(mapTuning((row) => row.default))
 const SESSION_KEPT_MS_MAX = 60_000
 
 /**
- * A partition forgets a member without copies that has not written there for this many ms, or at most twice as many.
+ * A partition forgets a member without replicas that has not written there for this many ms, or at most twice as many.
  */
 export const sessionKeptMsOf = ({ replaceAfterMs }: Pick<NodeTuning, 'replaceAfterMs'>): number =>
   Math.min(replaceAfterMs, SESSION_KEPT_MS_MAX)

@@ -1,9 +1,6 @@
 import type { NodeInput } from './node-input.js'
 
-/**
- * The current turn (one pass of the node's main loop), as a node's components see it. The main loop, `NodeDriver`,
- * implements this interface.
- */
+/** The current turn, as a node's components see it. The main loop, `NodeDriver`, implements this interface. */
 export interface Turn {
   /** The monotonic time of the turn. */
   readonly nowMs: number
@@ -13,6 +10,8 @@ export interface Turn {
   readonly isDraining: boolean
   /** Queues an input for a later turn. May be called at any time, also between turns. */
   input(input: NodeInput): void
-  /** To be called when the node cannot continue: nothing is sent or answered from now on, and the process must exit. */
+  /**
+   * To be called when the node cannot continue: no message or response is sent from now on, and the process must exit.
+   */
   fatal(reason: string): void
 }

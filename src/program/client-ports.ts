@@ -15,7 +15,7 @@ import type { NamedClient } from '../../protocols/cluster/index.js'
 import { newInvite } from './invites.js'
 import { urlOf } from './node-options.js'
 
-/** How long a stopping node may take to answer the requests that clients have already sent, in ms. */
+/** How long a stopping node may take to serve the requests that clients have already sent, in ms. */
 const LAST_REQUESTS_MS_MAX = 2000
 /**
  * For this many ms after `RunningNode.drain` is called, the node closes each connection after responding on it. This
@@ -28,15 +28,15 @@ const CLOSE_CONNECTIONS_MS = 1000
  */
 const LAST_ANSWER_MS = 1000
 
-/** The steps that close what a start has opened so far. The last one is taken first. */
+/** Cleanup steps for everything that startup has opened so far. They run in reverse order. */
 export type Undo = Array<() => Promise<void> | void>
 
 /** The node behind the ports, and its limits. */
 interface ServedNode {
   readonly api: NodeApi
-  /** The cluster's time, in ms since 1970. */
+  /** The cluster's time, as Unix time in ms. */
   readonly timeMs: () => number
-  /** The figures of the disk and the transport. Undefined while the node is starting. */
+  /** The metrics of the disk and the transport. Undefined while the node is starting. */
   readonly figures: () => Surroundings | undefined
   readonly signatures: Signatures
   readonly scripts: RedisOptions['scripts']
@@ -49,15 +49,15 @@ interface ServedNode {
 export interface ClientPorts {
   /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`. Empty without an HTTP port. */
   readonly url: string
-  /** The same with `redis` or `rediss`. Undefined without any port. */
+  /** Like `url`, with the scheme `redis` or `rediss`. Undefined without any port. */
   readonly redisUrl: string | undefined
   /** The Redis connections that have a name, oldest first. */
   readonly namedClients: () => Iterable<NamedClient>
   /** Makes clients reconnect to other nodes. */
   drain(): void
-  /** A stop begins: from now on connections are closed after their next answer, unless `drain` came first. */
+  /** Starts the shutdown: from now on connections are closed after their next response, unless `drain` came first. */
   beginStop(): void
-  /** Answers the requests that clients have already sent, and closes the ports. */
+  /** Serves the requests that clients have already sent, and closes the ports. */
   stop(): Promise<unknown>
 }
 
@@ -71,7 +71,7 @@ const NO_PORTS: ClientPorts = {
 }
 
 /**
- * Opens the ports for clients, behind one gate that decides who may do what.
+ * Opens the ports for clients, with shared access control.
  * @throws {ListenError} with a message for the operator
  */
 export async function openClientPorts(
@@ -164,7 +164,7 @@ function httpOptionsOf(
   return { ...options, bodiesBytesMax, queuedBodiesBytesMax, answersBytesMax }
 }
 
-/** Redis clients keep their connections, so an eighth of the node's is reserved for HTTP. */
+/** Redis clients keep their connections, so an eighth of the node's connection limit is reserved for HTTP. */
 function redisOptionsOf(
   { redisTimeoutMs, redisDatabase, clusterName, clientAddress, hasAccessLog }: StartSettings,
   connectionsMax: number,

@@ -51,7 +51,7 @@ export interface DirectoryClaim {
  * start has three durable steps: the identity (the node's private key) is written to a temporary file, the database
  * gets its first record, and the temporary file is renamed to `identity.key`. If a start is interrupted, the next start
  * continues with the missing step. Because the rename comes last, an `identity.key` next to an empty database means
- * that the data were lost. Such a directory is refused.
+ * that the data were lost. Such a directory is rejected.
  * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
  */
 export async function openDataDirectory(directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
@@ -73,7 +73,7 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
     await makeFirstWrite(disk, operations, directory, log)
     await identity.makePermanent()
     await disk.startChecks.keep(join(directory, IDENTITY_FILE))
-    // Only until the first one is found, because the time for all of them grows with the data.
+    // Waits only until the first lost value is found, because the time to find all grows with the data.
     await new Promise<void>((resolve) => {
       disk.findLostValues(resolve)
     })
@@ -85,8 +85,8 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
 }
 
 /**
- * A member without copies does not use its directory. But if a member with copies is in there, the cluster would go on
- * waiting for that one.
+ * A member without replicas does not use its directory. But if the directory belongs to a member with replicas, the
+ * cluster would keep waiting for that member.
  * @throws {Error} with a message for the operator
  */
 export async function refuseCopies(directory: string, log: Logger): Promise<void> {

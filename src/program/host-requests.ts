@@ -8,9 +8,12 @@ import { nowMs } from '../runtime/index.js'
 import { askNode, eventOf, failureOf, messageEventOf, topicsOf, watchRequestOf } from './host-shapes.js'
 import type { RunningNode } from './start-node.js'
 
-/** How much of a watch may wait for its reader on the host. Beyond that, the node's own queue and rules apply. */
+/**
+ * How many bytes of watch events may wait for their reader on the host. Beyond that, the node's own queue and rules
+ * apply.
+ */
 const WATCH_CREDIT_BYTES = 256 * 1024
-/** About what the objects of an event or a change take, besides keys and values. */
+/** The estimated memory overhead of an event or a change, besides keys and values. */
 const OVERHEAD_BYTES = 200
 
 interface OpenRequest {
@@ -22,8 +25,8 @@ interface OpenRequest {
 }
 
 /**
- * The calls, watches and subscriptions of the host, in the worker. Each is tried until its timeout. Nothing here waits
- * for the host.
+ * Serves the host's calls, watches and subscriptions in the worker. Each is retried until its timeout. Nothing here
+ * waits for the host.
  */
 export class HostRequests {
   readonly #node: RunningNode
@@ -37,7 +40,7 @@ export class HostRequests {
 
   call({ id, call, timeoutMs, consistency = 'linearizable' }: Extract<Command, { kind: 'call' }>): void {
     const { endMs } = this.#begin(id, timeoutMs)
-    // The node itself repeats a write through failovers, and its session has it applied at most once.
+    // The node itself retries a write through failovers, and its session deduplicates the attempts.
     const attempt = (): void => {
       askNode(
         this.#node,

@@ -19,7 +19,7 @@ import type {
 } from '../ports/index.js'
 import type { RunningNode } from './start-node.js'
 
-/** Larger values cross as bytes, which the limit of the worker's heap does not count. */
+/** Larger values are posted as bytes, which the limit of the worker's heap does not count. */
 const TEXT_BYTES_MAX = 4096
 
 interface Options {
@@ -164,10 +164,16 @@ function shortAnswerOf(found: Exclude<KvAnswer, Failed>): Host.TransactionAnswer
   return committed(revision, [found.kind === 'set' ? { revision } : resultOf(found, revision)])
 }
 
-/** The node keeps these. They are views of Node.js' pool or of the message, and neither is written again. */
+/**
+ * The node may retain these bytes without copying. They are views of Node.js' pool or of the message, and neither is
+ * written again.
+ */
 const bytesIn = (bytes: Host.Bytes): Uint8Array => (typeof bytes === 'string' ? Buffer.from(bytes) : bytes)
 
-/** A message would take along the whole buffer behind a view, so this is a copy. Strings are the fastest to clone. */
+/**
+ * Copies the bytes, because `postMessage` would clone the entire buffer behind a view. Strings are the fastest to
+ * clone.
+ */
 const bytesOut = (bytes: Uint8Array): Host.Bytes =>
   bytes.length <= TEXT_BYTES_MAX && isUtf8(bytes)
     ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()

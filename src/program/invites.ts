@@ -62,7 +62,7 @@ function addressesOf(members: readonly MemberReport[]): Multiaddr[] {
       multiaddrs
         .filter((each) => isLocal || !isLoopbackMultiaddr(each))
         .map((each) => withPeer(each as Multiaddr, toPeerId(peer)))
-        .filter((each) => each.length <= MULTIADDR_SIZE_BYTES_MAX) // a member may announce that much without its id
+        .filter((each) => each.length <= MULTIADDR_SIZE_BYTES_MAX) // the peer id can push an address over the limit
         .slice(0, self ? OWN_ADDRESSES_MAX : ADDRESSES_MAX)
     )
     .filter((addresses) => addresses.length > 0)

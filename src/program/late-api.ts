@@ -12,8 +12,8 @@ import {
 import type { NodeApi } from '../ports/index.js'
 
 /**
- * An API that answers "not ready" until the driver (the node's main loop) exists. The HTTP server starts first, because
- * the driver announces the server's port.
+ * An API that responds with "not ready" until the driver (the node's main loop) exists. The HTTP server starts first,
+ * because the driver announces the server's port.
  */
 export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
   const refusal = { kind: 'failed', detail: STARTING } as const
@@ -69,7 +69,7 @@ export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
       return found === undefined ? refuseApiCall(call, STARTING) : passCall(found, call)
     }),
     ...reportMethods(() => driver() ?? STARTING),
-    // Every request with a token reads this, so it takes the short way too.
+    // Every request with a token reads the access list, so it is on the fast path too.
     accessList: () => driver()?.accessList()
   }
 }

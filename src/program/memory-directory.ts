@@ -31,7 +31,7 @@ export async function openMemoryDirectory(
   return { disk, identity, name, boot, configurationBefore: undefined }
 }
 
-/** The defaults for what a node keeps of the past are meant for a real disk, and could fill this one. */
+/** Reduces log and history retention, whose defaults are meant for a real disk and could fill the in-memory one. */
 export function tuningInMemory(tuning: NodeTuning, { memoryBytesMax }: MemoryDisk): NodeTuning {
   const bytesMax = Math.floor(PAST_SHARE * memoryBytesMax)
   return {

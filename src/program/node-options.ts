@@ -1,4 +1,4 @@
-/** What a node makes of its settings, and of what it finds when it starts. */
+/** Derives a node's options from its settings and its state at startup. */
 import { isLoopbackMultiaddr, toClusterId } from '../base/index.js'
 import type { Logger, Multiaddr } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'
@@ -30,18 +30,18 @@ export const nodeOptionsOf = (
 
 /**
  * A node normally stores the `cluster` section of its configuration file on disk. A node that was started with `--join`
- * or `--expect` stores this marker instead. Such a node never founds a cluster alone at a later start without them.
+ * or `--expect` stores this marker instead. Such a node never bootstraps a cluster alone at a later start without them.
  */
 const JOINED = 'join'
 
-/** A node that looks for others must not found a cluster alone: they may only be slow to answer. */
+/** A node that looks for others must not bootstrap a cluster alone: they may only be slow to respond. */
 const looksForOthers = ({ join, hasMdns }: StartSettings): boolean => join.length > 0 || hasMdns
 
 /** What the data directory stores as the node's configuration. `before` is what it had, undefined if it is new. */
 export const configurationOf = (settings: StartSettings, before: string | undefined): string =>
   settings.signature ?? (looksForOthers(settings) || settings.expectedCount !== undefined ? JOINED : (before ?? ''))
 
-/** How the node comes to its cluster. `before` is as for `configurationOf`. */
+/** How the node bootstraps or joins its cluster. `before` is as for `configurationOf`. */
 export function originOf(settings: StartSettings, before: string | undefined): NodeOrigin {
   const { nodes, partitions, groups, replicas, signature } = settings
   if (settings.hasNoCopies) return { kind: 'joiner' }
@@ -112,8 +112,8 @@ export function warnIfOpen(
   } else if (fallback !== undefined) {
     log.warn(
       fallback.secret === undefined
-        ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/how-to/the-secret.md describes'
-        : 'a fallback secret is set: this node also connects to nodes that know only the fallback secret; finish the change as docs/how-to/the-secret.md describes'
+        ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/how-to/secret-rotation.md describes'
+        : 'a fallback secret is set: this node also connects to nodes that know only the fallback secret; finish the change as docs/how-to/secret-rotation.md describes'
     )
   }
 }

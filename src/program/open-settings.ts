@@ -17,17 +17,20 @@ import { HOST_OPTIONS } from '../embedded/index.js'
 import type { NodeSettings } from './start-node.js'
 
 const MIB = 1024 * 1024
-/** A guest takes less than the owner of a process would. With this, caches are about a quarter of their full size. */
+/**
+ * An embedded node shares its process, so it uses less memory than a standalone one. With this, caches are about a
+ * quarter of their full size.
+ */
 const MEMORY_DEFAULT = '512MiB'
 
 /** The options that are flags of `gokeydb start`, but no keys of the configuration. */
 const FLAG_OPTIONS = ['name', 'logLevel', 'insecure', 'leaveOnClose']
-/** All options, with a dot for those in an object. */
+/** All option names, with dotted paths for nested ones. */
 export const OPTION_NAMES = [...OPTION_KEYS.keys(), ...FLAG_OPTIONS, ...HOST_OPTIONS]
 
 type Given = Readonly<Record<string, unknown>>
 
-/** @throws {GoKeyDbError} `invalid_argument`, with all problems that the configuration's own checks find */
+/** @throws {GoKeyDbError} `invalid_argument`, with all errors that the configuration's own checks find */
 export function openSettings(options: Given): NodeSettings {
   const given = flattened(options)
   const has = (name: string): boolean => [given.get(name) ?? []].flat().length > 0
@@ -120,7 +123,7 @@ function overridesOf(name: string, key: string, value: unknown): KeyOverride[] {
     if (typeof item === 'number' || typeof item === 'boolean') return item
     throw mustBe(source, 'a string, a number or a boolean, as its documentation says', item)
   })
-  // Numbers and booleans stay as they are, so that a key that takes text refuses them.
+  // Numbers and booleans stay as they are, so that a key that takes text rejects them.
   return [{ key, source, texts: texts as string[], rank: 2 }]
 }
 

@@ -40,7 +40,7 @@ const FAILED = 1
 const BAD_USAGE = 2
 
 /**
- * The whole `gokeydb` command, from its arguments to its exit code.
+ * Runs the `gokeydb` command, from its arguments to its exit code.
  * @param main the file that Node.js runs, `dist/src/main.js`. The command `local` starts its nodes with this file
  */
 export async function run(main: string): Promise<void> {

@@ -35,7 +35,7 @@ export type NodeSettings = StartSettings & {
   readonly hasNoHttpPort?: boolean
   /** For tests: makes `setCut` work. */
   readonly canBeCut?: boolean
-  /** For tests of a store in memory: its time, in ms since 1970, which then changes only by `setTestTime`. */
+  /** For tests of a store in memory: its time, as Unix time in ms, which then changes only by `setTestTime`. */
   readonly testTimeMs?: number | undefined
 }
 
@@ -52,18 +52,18 @@ export interface RunningNode {
   readonly redisUrl: string | undefined
   readonly multiaddrs: readonly Multiaddr[]
   /**
-   * Reports the node as not ready, and makes clients reconnect to other nodes. The node answers all requests until it
-   * is stopped.
+   * Reports the node as not ready, and makes clients reconnect to other nodes. The node serves all requests until it is
+   * stopped.
    */
   drain(): void
   /**
-   * Hands over the leadership of its partitions, finishes pending requests, flushes to disk, and tells the other nodes
+   * Transfers the leadership of its partitions, finishes pending requests, flushes to disk, and tells the other nodes
    * that it is stopping.
    */
   stop(): Promise<void>
   /** Leaves the cluster. Resolves with undefined once the node holds no data, or with why it has not left. */
   leave(): Promise<KvErrorDetail | undefined>
-  /** Cuts the node off from all others, or heals that. Needs `canBeCut`. */
+  /** Isolates the node from all others, or reconnects it. Needs `canBeCut`. */
   setCut(isCut: boolean): void
   /** Advances `NodeSettings.testTimeMs`. */
   setTestTime(timeMs: number): void
@@ -99,15 +99,15 @@ async function open(
 ): Promise<RunningNode> {
   const budgets = memoryBudgetsOf(settings.memoryBytes ?? Infinity)
 
-  // The disk says who this node is.
+  // Opens the disk, which holds the node's identity.
   const claim: DirectoryClaim = {
     name: settings.name,
     configuration: (before) => configurationOf(settings, before),
     tuning: nodeTuningOf(settings.tuning, budgets),
     budgets
   }
-  // A member without copies is a new node at each start. No member would notice if its disk were rolled back or copied,
-  // and it would then use the numbers of its writes twice.
+  // A member without replicas is a new node at each start. No member would notice if its disk were rolled back or
+  // copied, and it would then reuse the sequence numbers of its writes.
   const { hasNoCopies } = settings
   if (hasNoCopies && settings.isInMemory !== true) await refuseCopies(settings.dataDirectory, log)
   const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true || hasNoCopies
@@ -181,7 +181,7 @@ async function open(
   undo.push(() => transport.stop())
   warnIfOpen(settings, boot.map === undefined ? invite !== undefined : isClosed(boot.map), log)
 
-  // The main loop takes over.
+  // Starts the main loop.
   const options = nodeOptionsOf(settings, {
     peer: identity.peer,
     name,

@@ -15,7 +15,7 @@ import type { NodeSettings, RunningNode } from './start-node.js'
 
 /** How many lines of the log may wait for the host. */
 const LINES_WAITING_MAX = 1000
-/** The longest pause between two looks at the readiness, in ms. The first ones are shorter, for a lone node. */
+/** The longest pause between two readiness checks, in ms. The first ones are shorter, for a lone node. */
 const READY_CHECK_MS_MAX = 25
 
 assert(parentPort !== null, 'this file runs in a worker thread')
@@ -94,7 +94,7 @@ async function run(): Promise<void> {
   const node = await start(settings, log)
   const problem = await awaitReadiness(node, settings)
   if (problem !== undefined) {
-    // Before the stop, because the host terminates a thread whose stop takes too long.
+    // Sent before stopping, because the host terminates a thread whose stop takes too long.
     send({ kind: 'ending', failure: { code: 'open_failed', outcome: 'unchanged', message: problem } })
     flush()
     await node.stop()

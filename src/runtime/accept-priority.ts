@@ -5,7 +5,7 @@
 const WAIT_MS_MAX = 10
 /**
  * All turns together wait for at most `BUDGET_MS` in each `PERIOD_MS`, so that a flood of connections takes little from
- * the clients that have one.
+ * connected clients.
  */
 const [BUDGET_MS, PERIOD_MS] = [100, 1000]
 
@@ -29,7 +29,7 @@ export class AcceptPriority {
     this.#nowMs = nowMs
   }
 
-  /** To be asked once in each pass in which a turn is due. @returns whether to leave the turn to the next pass */
+  /** To be called once in each pass in which a turn is due. @returns whether to leave the turn to the next pass */
   postponesTurn(): boolean {
     const count = this.#acceptedCount()
     const hasAccepted = count !== this.#seenCount

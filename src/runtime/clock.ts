@@ -16,7 +16,7 @@ export interface ClockSources {
  */
 const CLOCK_JUMP_MS = 100
 /**
- * Used instead of `CLOCK_JUMP_MS` if `uptime()` returns whole seconds, as it does on macOS, and on Linux if
+ * Used instead of `CLOCK_JUMP_MS` if `uptime()` returns integer seconds, as it does on macOS, and on Linux if
  * /proc/uptime is hidden.
  */
 const COARSE_CLOCK_JUMP_MS = 1000
@@ -53,7 +53,7 @@ export function createClock({ monotonicMs, wallMs, uptimeMs }: ClockSources = sy
 
 /**
  * Returns the wall clock as its distance from the monotonic clock `nowMs`. The system's reading is rounded down to
- * whole ms, so half a ms is added.
+ * integer ms, so half a ms is added.
  */
 export const createWallClock = (
   nowMs: () => number,
@@ -61,9 +61,9 @@ export const createWallClock = (
 ): { offsetMs(): number } => ({ offsetMs: () => wallMs() + 0.5 - nowMs() })
 
 /**
- * Returns a clock that asks `readMs` once for each ms of the wall clock, and so is at most a ms late. For a reading
+ * Returns a clock that calls `readMs` once for each ms of the wall clock, and so is at most a ms late. For a reading
  * that is needed for each request, and itself reads several clocks. If the wall clock is set, or the machine was
- * suspended, it asks at once.
+ * suspended, it refreshes at once.
  */
 export function oncePerMs(readMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): () => number {
   let readAtMs = NaN

@@ -5,7 +5,7 @@ import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './youn
 
 /**
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one.
- * A higher value saves processor time, a lower value saves memory (`docs/internals/measured.md`, "Memory settings").
+ * A higher value saves processor time, a lower value saves memory (`docs/internals/measurements.md`, "Memory settings").
  */
 const GROWTH_PERCENT = 60
 /**
@@ -18,10 +18,10 @@ const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
  * despite its limit.
  */
 const DOUBLED_BYTES_MIN = 1.9 * SEMI_SPACE_BYTES
-/** The heap may then grow by this many times one of its halves. */
+/** With a doubled young generation, the heap may grow by this many times the semi-space size. */
 const GROWTH_PER_SEMI_SPACE = 4
 /**
- * A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have
+ * A full collection is attributed to buffers if it comes within this many ms of the previous one, and old objects have
  * grown by under a tenth.
  */
 const SOON_MS = 5000
@@ -36,7 +36,7 @@ export class HeapGrowth {
   #collectedMs = -Infinity
   /** The most that old objects have taken since the last full collection. */
   #peakBytes = 0
-  /** How many full collections in a row were put down to buffers. */
+  /** How many full collections in a row were attributed to buffers. */
   #forBuffersCount = 0
 
   /** @param oldBytes what the old generation's objects take after the collection */

@@ -7,7 +7,7 @@ type WrittenLevel = (typeof LEVELS)[number]
 /** The lowest level that is written; `silent` writes nothing. */
 export type LogLevel = WrittenLevel | 'silent'
 
-/** Takes whole lines, with their newline. If `write` throws, only that line is lost. */
+/** Takes complete lines, with their newline. If `write` throws, only that line is lost. */
 export interface LogStream {
   write(line: string): unknown
 }
@@ -95,7 +95,7 @@ function textLine(level: WrittenLevel, msg: string, fields: LogFields = {}): str
     const field = ` ${name}=${/\s|^$/.test(text) ? `"${text}"` : text}`
     if (level !== 'info' || line.length + field.length <= INFO_COLUMNS_MAX) line += field
   }
-  // Fields may come from other machines, and must not give commands to the terminal. A stack trace keeps its lines.
+  // Fields may come from other machines, and must not inject terminal escape sequences. A stack trace keeps its lines.
   return line.replace(/[\p{Cc}\p{Bidi_Control}]/gu, (character) =>
     character === '\n' ? '\n    ' : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
   )

@@ -7,9 +7,9 @@ const TIMEOUT_DELAY_MS_MAX = 2 ** 31 - 1
 
 /**
  * If the deadline is postponed by no more than this many ms, the timer is left as it is. A busy node postpones its
- * deadline a little in every turn (pass of its main loop), so it would otherwise set a new timer each time. In
- * exchange, the timer of an idle node sometimes fires before the deadline. The timer is then simply set again. Such an
- * early wake-up costs half as much processor time as a turn.
+ * deadline a little in every turn, so it would otherwise set a new timer each time. In exchange, the timer of an idle
+ * node sometimes fires before the deadline. The timer is then simply set again. Such an early wake-up costs half as
+ * much processor time as a turn.
  */
 const TIMER_SLACK_MS = 50
 
@@ -58,7 +58,7 @@ export class LoopScheduler implements Scheduler {
   }
 
   /**
-   * Calls `call` once the transport has written the frames of this turn. The transport joins and writes frames in
+   * Calls `call` once the transport has written the frames of this turn. The transport coalesces and writes frames in
    * microtasks, which may queue further microtasks. A `nextTick` callback that is queued from within a microtask runs
    * only after all of them.
    */

@@ -5,19 +5,22 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 const MIB = 1024 * 1024
 /**
  * The size of each of the young generation's two halves, which V8 would let grow to 16 MiB or more. With a lower value,
- * more objects of requests in progress survive a collection, which costs processor time (`docs/internals/measured.md`,
+ * more objects of requests in progress survive a collection, which costs processor time (`docs/internals/measurements.md`,
  * "Memory settings").
  */
 export const SEMI_SPACE_BYTES = 4 * MIB
-/** The size up to which they may double while young collections are costly. */
+/** The size up to which the semi-spaces may double while young collections are costly. */
 export const BUSY_SEMI_SPACE_BYTES = 16 * MIB
 /**
  * Young collections are costly if they take this share of the time, and each moves this many bytes to the old
  * generation. With 64 writes in progress they move under 200 KiB, and with a thousand, as deep pipelines bring them,
- * over 500 (`docs/internals/measured.md`, "Memory for deep pipelines").
+ * over 500 (`docs/internals/measurements.md`, "Memory for deep pipelines").
  */
 const COSTLY = { share: 0.02, promotedBytes: 384 * 1024 }
-/** They are judged over this many ms, and have to be costly this often in a row. So a short burst costs no memory. */
+/**
+ * Young collections are evaluated over periods of this many ms, and must be costly for several periods in a row. So a
+ * short burst costs no memory.
+ */
 const PERIOD_MS = 1000
 const COSTLY_PERIODS_MIN = 3
 /** If the heap's budget is below this, the young generation is kept at its initial size. */
@@ -26,7 +29,7 @@ const GROWS_FROM_BUDGET_BYTES = 128 * MIB
 /** The state after one or more collections. */
 export interface Collected {
   readonly nowMs: number
-  /** How long each of the young ones took. */
+  /** The duration of each young collection, in ms. */
   readonly pausesMs: readonly number[]
   /** The size of one half of the young generation, and what the old generation's objects take. */
   readonly youngBytes: number
@@ -35,7 +38,7 @@ export interface Collected {
 
 /** Chooses how large the young generation may become. */
 export class YoungLimit {
-  /** For each half. */
+  /** The current size limit of each semi-space. */
   bytes = SEMI_SPACE_BYTES
   #oldBytes = Infinity
   #period = { sinceMs: 0, pausesMs: [] as number[], promotedBytes: 0 }

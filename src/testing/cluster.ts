@@ -27,11 +27,11 @@ import { RestartableNode } from './restartable-node.js'
 /** The options of `open` that differ between nodes, or that a cluster on loopback ports has no use for. */
 const REFUSED = ['path', 'name', 'listen', 'p2pPort', 'join', 'announce', 'secret', 'secretFile', 'clock'] as const
 
-/** Each node is a thread with a heap of its own. */
+/** The limit is low because each node is a thread with its own heap. */
 const NODE_COUNT_MAX = 16
 /** Few, because each takes time to place. Two, so that a transaction across partitions fails as in production. */
 const PARTITIONS_DEFAULT = 2
-/** That of `open`. */
+/** The same default as in `open`. */
 const REPLICAS_DEFAULT = 3
 const TIMEOUT_MS_DEFAULT = 60_000
 const CHECK_EVERY_MS = 20
@@ -56,7 +56,8 @@ export interface ClusterOptions extends Omit<
 /**
  * Starts a cluster for a test: real nodes in worker threads, with temporary directories and loopback ports. It resolves
  * when every partition has its replicas, so that with three or more nodes any one can be killed at once.
- * @throws {GoKeyDbError} as `open` does. Nothing is left behind
+ * @throws {GoKeyDbError} as `open` does; also `open_failed` if the replicas are not in place within `timeout`. Nothing
+ * is left behind
  */
 export async function startCluster(options?: ClusterOptions): Promise<TestCluster> {
   const { nodes: given = 3, ...shared } = checkClusterOptions(options)
@@ -93,7 +94,7 @@ export async function startCluster(options?: ClusterOptions): Promise<TestCluste
   }
 }
 
-/** The nodes check the options that they get. */
+/** Validates only what is specific to a test cluster. The nodes validate the other options. */
 function checkClusterOptions(options: ClusterOptions | undefined): ClusterOptions {
   const given = checkOptions(options, Object.keys(options ?? {}) as Array<keyof ClusterOptions>)
   for (const name of REFUSED)
@@ -105,7 +106,7 @@ function checkClusterOptions(options: ClusterOptions | undefined): ClusterOption
   return given
 }
 
-/** Waits until every node says that `tolerance` nodes may fail. It does not while a node is killed or cut off. */
+/** Waits until every node says that `tolerance` nodes may fail. Returns at once if a node is killed or isolated. */
 async function awaitTolerance(
   nodes: readonly RestartableNode[],
   tolerance: number,
@@ -130,7 +131,10 @@ async function awaitTolerance(
 
 const remove = (directory: string): Promise<void> => rm(directory, { recursive: true, force: true, maxRetries: 3 })
 
-/** A cluster in this process, as `startCluster` returns it. An `index` is that of a node in `nodes`. */
+/**
+ * A cluster in this process, as `startCluster` returns it. An `index` is that of a node in `nodes`; any other rejects
+ * with `invalid_argument`. After `close`, the other methods reject with `closed`.
+ */
 export class TestCluster implements AsyncDisposable {
   /** The database of each node. It stays the same object through kills and restarts. */
   readonly nodes: readonly Database[]
@@ -159,9 +163,9 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Starts a node again with its data and ports, after killing it if it runs. That also ends its cut. It resolves when
-   * the node is ready, which takes a majority, so restart several with `Promise.all`. If no other node is killed or cut
-   * off, it also waits until the cluster tolerates a loss again.
+   * Starts a node again with its data and ports, after killing it if it runs. That also ends its isolation. It resolves
+   * when the node is ready, which takes a majority, so restart several with `Promise.all`. If no other node is killed
+   * or isolated, it also waits until the cluster tolerates a loss again.
    * @throws {GoKeyDbError} as `open` does; `aborted` if the node is killed meanwhile
    */
   async restart(index: number): Promise<void> {
@@ -173,14 +177,18 @@ export class TestCluster implements AsyncDisposable {
     await this.#settle()
   }
 
-  /** Drops all traffic between a node and the others, without telling either side. Its clients still reach it. */
+  /**
+   * Isolates a node: silently drops all traffic between it and the others. Its clients still reach it.
+   * @throws {GoKeyDbError} `invalid_argument` if the node is killed
+   */
   async cut(index: number): Promise<void> {
     await this.#node(index).setCut(true)
   }
 
   /**
-   * Ends the cut of a node, or of all nodes. If no node is then killed or cut off, it waits until the cluster tolerates
-   * a loss again.
+   * Reconnects an isolated node, or all nodes if `index` is omitted. If no node is then killed or isolated, waits until
+   * the cluster tolerates a node failure again.
+   * @throws {GoKeyDbError} `open_failed` if that takes longer than `timeout`
    */
   async heal(index?: number): Promise<void> {
     if (this.#closed !== undefined) throw closedError()
@@ -191,7 +199,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** Closes the databases, kills the nodes, and deletes their directories. Pending calls reject. */
   close(): Promise<void> {
-    // A graceful stop would hand masterships to nodes that are stopping too, and wait for calls at a node that is cut.
+    // A graceful stop would transfer leadership to nodes that are stopping too, and wait for calls at an isolated node.
     this.#closed ??= Promise.all([
       ...this.nodes.map((db) => db.close()),
       ...this.#nodes.map((node) => node.kill())

@@ -3,7 +3,10 @@ import type { Addresses, Backend } from '../client/database/index.js'
 import { startThread } from '../embedded/index.js'
 import type { NodeThread, OpenOptions } from '../embedded/index.js'
 
-/** A node over all its threads. Calls go to the newest thread, which rejects them with `crashed` if it was killed. */
+/**
+ * A `Backend` that survives restarts of its node. Calls go to the newest thread, which rejects them with `crashed` if
+ * it was killed.
+ */
 export class RestartableNode implements Backend {
   readonly #options: OpenOptions
   readonly #closed = new AbortController()

@@ -4,15 +4,15 @@ import type { Arguments } from '../parsing/arguments.js'
 import type { Host } from '../parsing/command.js'
 
 /**
- * What a command presents to the nodes: the value of `GOKEYDB_TOKEN`, or with `--data` or `GOKEYDB_DATA` a proof of the
- * key in that directory.
+ * The source of a command's credentials: the value of `GOKEYDB_TOKEN`, or with `--data` or `GOKEYDB_DATA` a proof of
+ * the key in that directory.
  */
 export type Access = { readonly token: string } | { readonly directory: string }
 
 /**
- * There is no flag for the token, because other users of the machine can see a command line. A token counts before
- * `GOKEYDB_DATA`, since it is set to have fewer rights. A node's `GOKEYDB_STORAGE_PATH` does not count: every command
- * in its container would send an administrator's proof, to any URL.
+ * There is no flag for the token, because other users of the machine can see a command line. A token takes precedence
+ * over `GOKEYDB_DATA`, since it is set to have fewer permissions. A node's `GOKEYDB_STORAGE_PATH` is ignored: every
+ * command in its container would send an administrator's proof, to any URL.
  */
 export function readAccess(args: Arguments): Access | undefined {
   const [given] = args.texts('data')

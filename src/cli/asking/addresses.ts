@@ -12,7 +12,7 @@ const PORT_VARIABLE = 'GOKEYDB_NETWORK_PORT'
 export const URL_VARIABLE = 'GOKEYDB_URL'
 /** The address to query if none is given. It consists of the defaults of `network.bind_ip` and `network.port`. */
 const ADDRESS_DEFAULT = `${SETTINGS['network.bind_ip'].default}:${SETTINGS['network.port'].default}`
-/** Of several nodes, one that is silent for this many ms is passed over. */
+/** If several nodes are given, one that does not respond within this many ms is skipped. */
 const PROBE_MS_MAX = 1000
 
 const DATA_FLAG: Flag = {
@@ -31,7 +31,7 @@ export const ONE_NODE_FLAGS = {
   data: DATA_FLAG
 } as const satisfies Flags
 
-/** The flags of a command that goes on at another node if one fails. `urlsOf` reads them. */
+/** The flags of a command that fails over between nodes. `urlsOf` reads them. */
 export const ANY_NODE_FLAGS = {
   url: {
     ...ONE_NODE_FLAGS.url,
@@ -40,10 +40,10 @@ export const ANY_NODE_FLAGS = {
   data: DATA_FLAG
 } as const satisfies Flags
 
-/** What follows the message of a `GoKeyDbError`, if the address may be wrong. */
+/** Appended to the message of a `GoKeyDbError` if the address may be wrong. */
 export const ADDRESS_ADVICE = `; give the HTTP address of a running node with --url or ${URL_VARIABLE}`
 
-/** A URL, or HOST:PORT. A time of day in a file's name has too few digits. */
+/** Matches a URL or HOST:PORT. The port needs four digits, so that a time of day in a file name does not match. */
 export const looksLikeAddress = (word: string): boolean => /^https?:\/\/|^([\w.-]+|\[[\da-f:]+]):\d{4,5}$/i.test(word)
 
 /**
@@ -104,7 +104,7 @@ export function readNodes(
 }
 
 /**
- * The first of the nodes that answers at all, or else the first, whose failure the command will then explain. The
+ * The first of the nodes that responds at all, or else the first, whose failure the command will then explain. The
  * choice is made before the command begins, so that no change is ever sent twice.
  */
 export async function firstAnswering(urls: readonly string[]): Promise<string> {
@@ -150,7 +150,7 @@ function listedUrls(readFile: () => string, port: string | undefined): string[] 
     CONFIG_FILE,
     port === undefined ? [] : [{ key: 'network.port', source: PORT_VARIABLE, rank: 1, texts: [port] }]
   )
-  if (!parsed.ok) return [] // many programs have a file of this name
+  if (!parsed.ok) return [] // the file may belong to another program
   return parsed.config.nodes
     .filter(({ host, httpPort }) => isLoopbackHost(host) && httpPort !== 0)
     .map(({ host, httpPort }) => `http://${host === '::1' ? '[::1]' : host}:${httpPort}`)

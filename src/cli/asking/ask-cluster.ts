@@ -1,12 +1,12 @@
 import { AccessDenied, isLoopback, NodeClient, plainIfLocal, refusalOf } from './ask-node.js'
 import type { NodeAnswer, WithToken } from './ask-node.js'
 
-/** How long a command retries without any answer before it gives up, in ms. Elections and restarts take much less. */
+/** How long a command retries without any response before it fails, in ms. Elections and restarts take much less. */
 export const PATIENCE_MS = 60_000
 /** Milliseconds between two tries. */
 const RETRY_EVERY_MS = 500
 /**
- * How often the member list is re-read to find other nodes to ask, in ms. The list changes while a cluster grows or
+ * How often the member list is re-read to find failover targets, in ms. The list changes while a cluster grows or
  * shrinks.
  */
 const MEMBER_LIST_INTERVAL_MS = 10_000
@@ -25,9 +25,9 @@ interface Member {
 }
 
 /**
- * The addresses at which a command can go on if the node at `givenUrl` fails. The token is sent to them, so this leaves
- * out peers that are not members or are revoked, and loopback addresses that a remote node has reported. A command that
- * began with TLS never goes on without.
+ * The addresses to which a command can fail over if the node at `givenUrl` fails. The token is sent to them, so this
+ * leaves out peers that are not members or are revoked, and loopback addresses that a remote node has reported. A
+ * command that began with TLS never falls back to plaintext.
  */
 export function otherUrls(members: readonly Member[], givenUrl: string): string[] {
   const urls = members
@@ -46,17 +46,17 @@ export interface CommandIo extends WithToken {
   wait(ms: number): Promise<void>
 }
 
-/** HTTP client of a long-running command: asks the given node, and other members if that node fails. */
+/** HTTP client of a long-running command. Starts at the given node, and fails over to other members. */
 export class ClusterClient {
   readonly #command: string
   readonly #flags: readonly string[]
   readonly #io: CommandIo
   readonly #givenUrl: string
-  /** The known nodes; the first is asked next. */
+  /** The known nodes; the first gets the next request. */
   #urls: string[]
   #nextUpdateMs = -Infinity
 
-  /** `command` and `flags` are passed on to `NodeClient`, which suggests them if no node answers. */
+  /** `command` and `flags` are passed on to `NodeClient`, which suggests them if no node responds. */
   constructor(url: string, command: string, flags: readonly string[], io: CommandIo) {
     this.#urls = [url]
     this.#givenUrl = url
@@ -66,10 +66,10 @@ export class ClusterClient {
   }
 
   /**
-   * Sends a request, and retries at other nodes until one answers. If an answer is lost, the cluster may receive the
+   * Sends a request, and retries at other nodes until one responds. If a response is lost, the cluster may receive the
    * same request twice.
-   * @throws {Error} after a minute without an answer, or immediately if the node given to the constructor has never
-   * answered
+   * @throws {Error} after a minute without a response, or immediately if the node given to the constructor has never
+   * responded
    */
   async ask(path: string, method: 'GET' | 'POST' = 'GET'): Promise<NodeAnswer> {
     const untilMs = this.#io.nowMs() + PATIENCE_MS
@@ -78,7 +78,7 @@ export class ClusterClient {
       const url = this.#urls[0] as string
       const answer = await this.#try(url, path, method)
       if (!(answer instanceof Error)) return answer
-      // A node's refusal says more than a failed connection.
+      // A node's error is more informative than a connection failure.
       if (reason === undefined || answer.cause === undefined) reason = answer
       if (this.#io.nowMs() > untilMs) throw new Error(`given up after ${PATIENCE_MS / 1000} s: ${reason.message}`)
       if (tries === 1)
@@ -98,8 +98,8 @@ export class ClusterClient {
         : answer
     } catch (error) {
       if (this.#nextUpdateMs === -Infinity) throw error
-      // A command on a member's machine needs no token there, but at the other nodes. It waits for its own node to come
-      // back.
+      // A command needs no token at a node on its own machine, but does at the others. Without one, it waits for its
+      // own node to return.
       const hasPresented =
         this.#io.token !== undefined || (this.#givenUrl.startsWith('https:') && this.#io.certificate !== undefined)
       if (error instanceof AccessDenied && hasPresented) throw error
@@ -107,7 +107,7 @@ export class ClusterClient {
     }
   }
 
-  /** Reads the member list every `MEMBER_LIST_INTERVAL_MS`, to know which other nodes can be asked. */
+  /** Reads the member list every `MEMBER_LIST_INTERVAL_MS`, to know the failover targets. */
   async #updateUrls(node: NodeClient): Promise<void> {
     const nowMs = this.#io.nowMs()
     if (nowMs < this.#nextUpdateMs) return

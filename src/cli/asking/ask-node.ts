@@ -4,29 +4,32 @@ import { isObject, Nodes, parseObject } from '../../client/http/index.js'
 import type { ClientCertificate, Incoming, JsonObject } from '../../client/http/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
 
-/** Milliseconds to wait for one answer of a node. */
+/** The timeout of one request, in ms. */
 const TIMEOUT_MS = 10_000
 
 type Method = 'GET' | 'POST' | 'DELETE'
 
-/** What a node answered; `body` is undefined if the answer is not a JSON object. */
+/** A node's response. `body` is undefined unless it is a JSON object. */
 export interface NodeAnswer {
   readonly status: number
   readonly body: unknown
 }
 
 export interface WithToken {
-  /** Gives what each request presents. Undefined if the command was given no token. */
+  /** Returns the token for each request. Undefined if the command was given none. */
   readonly token?: (() => string) | undefined
   readonly certificate?: ClientCertificate | undefined
 }
 
-/** The node has refused the client for who it is. Asking again, or asking another node, does not help. */
+/** An authentication or authorisation failure. Neither a retry nor another node helps. */
 export class AccessDenied extends Error {
   override readonly name = 'AccessDenied'
 }
 
-/** Asks one particular node, once: `leave`, for example, would mean something else at another node. */
+/**
+ * Sends requests to one node, without retries or failover: `leave`, for example, would mean something else at another
+ * node.
+ */
 export class NodeClient {
   readonly url: string
   readonly #command: string
@@ -35,7 +38,7 @@ export class NodeClient {
 
   /**
    * @param url `http://HOST:PORT` or `https://HOST:PORT`
-   * @param command the command's name. If the node does not answer, the error message suggests running this command
+   * @param command the command's name. If the node does not respond, the error message suggests running this command
    * with another address
    * @param flags flags to include in that suggestion, so that the command has the same effect at the other address
    */
@@ -47,8 +50,8 @@ export class NodeClient {
   }
 
   /**
-   * @param timeoutMs how long to wait for the answer
-   * @throws {Error} if there is no answer, and {AccessDenied}; the message says what to do
+   * @param timeoutMs how long to wait for the response
+   * @throws {Error} if there is no response, and {AccessDenied}; the message says what to do
    */
   async ask(path: string, method: Method = 'GET', timeoutMs = TIMEOUT_MS, json?: object): Promise<NodeAnswer> {
     const answer = await this.#send(path, method, AbortSignal.timeout(timeoutMs), json)
@@ -59,7 +62,7 @@ export class NodeClient {
 
   /**
    * Like `ask`, for a request that has to succeed.
-   * @throws {Error} also with the node's reason if it refuses
+   * @throws {Error} also with the node's reason if it rejects the request
    */
   async call(path: string, method: Method = 'GET', json?: object): Promise<JsonObject> {
     const { status, body } = await this.ask(path, method, TIMEOUT_MS, json)
@@ -67,7 +70,9 @@ export class NodeClient {
     throw refusalOf(body) ?? this.unexpectedAnswer(status)
   }
 
-  /** Sends a request, and leaves the answer unread. Rejects with the system's error, or with advice about TLS. */
+  /**
+   * Sends a request, and leaves the response body unread. Rejects with the system's error, or with advice about TLS.
+   */
   async open(
     path: string,
     headers: Readonly<Record<string, string>>,
@@ -77,7 +82,7 @@ export class NodeClient {
   ): Promise<Incoming> {
     const { token, certificate } = this.#presented
     const nodes = new Nodes({ urls: [this.url], token, certificate })
-    // No connection is kept, because nothing is sent again if the node closes it at the wrong moment.
+    // No keep-alive, because the request is not retried if the node closes an idle connection at the wrong moment.
     const request = { method, path, body, headers: { ...headers, connection: 'close' } }
     try {
       return await nodes.sendOnce(request, signal)
@@ -104,8 +109,8 @@ export class NodeClient {
 
   /**
    * `GET /v1/members`.
-   * @param query with `?verbose`, the node also asks each member for its own status
-   * @throws {Error} if there is no answer, or the answer does not come from a GoKeyDB node
+   * @param query with `?verbose`, the node also queries each member for its own status
+   * @throws {Error} if there is no response, or the response does not come from a GoKeyDB node
    */
   async members<Member>(query: '' | '?verbose' = ''): Promise<readonly Member[]> {
     const { status, body } = await this.ask(`/v1/members${query}`)
@@ -114,7 +119,7 @@ export class NodeClient {
     return body['members'] as readonly Member[]
   }
 
-  /** The error for an answer that does not come from a GoKeyDB node. */
+  /** The error for a response that does not come from a GoKeyDB node. */
   unexpectedAnswer(status: number): Error {
     return new Error(`${this.url} does not answer like a GoKeyDB node (HTTP ${status}); check the address`)
   }
@@ -134,7 +139,8 @@ export const isLoopback = (url: string): boolean =>
 export const plainIfLocal = (url: string): string => (isLoopback(url) ? url.replace(/^https/, 'http') : url)
 
 /**
- * Returns an error with the reason that a node gave for refusing a request, or undefined if the answer gives no reason.
+ * Returns an error with the reason that a node gave for rejecting a request, or undefined if the response gives no
+ * reason.
  */
 export function refusalOf(body: unknown): Error | undefined {
   const error = isObject(body) ? body['error'] : undefined

@@ -31,7 +31,7 @@ See docs/how-to/backup.md.`,
     const [path = '', ...extra] = readPaths(args, 'stdout')
     for (const word of extra)
       args.refuse(word, `is one argument too many; name the node to ask with --url; ${args.usage}`)
-    // Taken as a file, it would get the keys of whichever cluster is at the default address.
+    // An address mistaken for a file name would back up whichever cluster is at the default address.
     if (looksLikeAddress(path))
       args.refuse(
         path,

@@ -26,7 +26,7 @@ export const checkCommand = defineCommand({
   summary: 'says in one line whether all is well, for monitors and people',
   details: `Exit codes, as those of monitoring plugins: 0 ok, 1 warning, 2 critical (some keys cannot be used),
 3 unknown (no answer, or bad usage). With --json it prints every finding, with what happens next.
-See docs/how-to/is-it-well.md.`,
+See docs/how-to/health-checks.md.`,
   flags: {
     ...ONE_NODE_FLAGS,
     timeout: {
@@ -47,7 +47,7 @@ See docs/how-to/is-it-well.md.`,
 })
 
 /**
- * `gokeydb check`. It never rejects: whatever keeps it from getting the node's judgement is `unknown`.
+ * `gokeydb check`. It never rejects: any failure to get the health report gives the status `unknown`.
  * @param present reads the token and the certificate
  */
 export async function checkCluster(
@@ -66,7 +66,7 @@ export async function checkCluster(
   return { text: json ? jsonLine(verdict) : line, code: PLUGIN_EXIT[verdict.status] }
 }
 
-/** The judgement in an answer to `GET /v1/health`. @throws {Error} if there is none */
+/** Extracts the health report from a response to `GET /v1/health`. @throws {Error} if there is none */
 export function healthIn({ status, body }: NodeAnswer, node: NodeClient): Json<Health> {
   if (status === 200 && isHealth(body)) return body
   const refusal = refusalOf(body)

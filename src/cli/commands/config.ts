@@ -18,7 +18,7 @@ interface Request {
   readonly state: string
 }
 
-/** The answer to `GET /v1/cluster/config`. */
+/** The response to `GET /v1/cluster/config`. */
 export interface Settings {
   readonly node: string
   readonly confirmed: boolean
@@ -43,8 +43,8 @@ node's file differs.`,
 })
 
 /**
- * Asks the node at `url` for the cluster's settings, and renders them as tables with explanations, or as JSON.
- * @throws {Error} if the node does not answer, or cannot answer this question; the message says what to do
+ * Queries the node at `url` for the cluster's settings, and renders them as tables with explanations, or as JSON.
+ * @throws {Error} if the node does not respond, or cannot serve the request; the message says what to do
  */
 export async function configText(
   url: string,

@@ -28,8 +28,8 @@ import type { StartSettings } from '../start/resolve-start.js'
 const NODE_JS_MIN = [20, 19] as const
 
 /**
- * A running node, perhaps with its data directory, or the options with which a node is started. `isUnnamed`: no flag or
- * file describes a node, so any node that runs at the default port is meant.
+ * The target of the checks: a running node, perhaps with its data directory, or the options with which a node is
+ * started. `isUnnamed`: no flag or file describes a node, so any node that runs at the default port is meant.
  */
 type Patient =
   | { readonly urls: readonly string[]; readonly directory: string | undefined }
@@ -58,7 +58,7 @@ Exit codes: 0 ok, 1 warning, 2 critical, 3 bad usage.`,
   run: async (line, { machine, present }) => finish(await runDoctor(line, await machine(present)))
 })
 
-/** Flags that describe a node count before `GOKEYDB_URL`. */
+/** Flags that describe a node take precedence over `GOKEYDB_URL`. */
 function readPatient(args: Arguments): Patient {
   const startFlags = args.flagNames.filter((name) => name in START_FLAGS && name !== 'data')
   const isNamed = args.words.length > 0 || args.has('url')
@@ -71,7 +71,7 @@ function readPatient(args: Arguments): Patient {
   return { urls: readNodes(args), directory: args.texts('data')[0] ?? args.variable('GOKEYDB_DATA') }
 }
 
-/** `gokeydb doctor`. It changes nothing, and every look has a time limit. */
+/** `gokeydb doctor`. It changes nothing, and every check has a timeout. */
 export async function runDoctor(
   { patient, json }: { readonly patient: Patient; readonly json: boolean },
   machine: Machine
@@ -80,7 +80,7 @@ export async function runDoctor(
     'options' in patient
       ? await byOptions(patient.options, patient.isUnnamed, machine)
       : await byAddress(await firstAnswering(patient.urls), patient.directory, machine)
-  // The node and the doctor may both have noticed a certificate's end.
+  // Removes duplicates: the node and the doctor may both report an expiring certificate.
   return reportOf(
     [
       runtimeDiagnosis(machine),
@@ -157,7 +157,7 @@ async function byOptions(options: Options, isUnnamed: boolean, machine: Machine)
       : undefined
   if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
     return [...own, ...(await runningDiagnoses(reached, machine))]
-  // It has another directory, such as one of those of `gokeydb local`.
+  // The running node has another data directory, such as one of `gokeydb local`.
   if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDenied))
     return byAddress(ownUrl(settings), undefined, machine)
   const [ports, reach, clock] = await Promise.all([
@@ -177,7 +177,7 @@ async function byOptions(options: Options, isUnnamed: boolean, machine: Machine)
       ),
       clock
     ]
-  // After a crash and a reboot, the id may belong to any process.
+  // After a crash and a reboot, the stored process id may belong to any process.
   const inUse = (reached instanceof Error ? warning : critical)(
     'directory_in_use',
     `Process ${holder} seems to use ${settings.dataDirectory}, but does not answer at this node's port.`,
@@ -191,7 +191,7 @@ const ownUrl = ({ httpHost, httpPort, tls }: StartSettings): string =>
     `${tls === undefined ? 'http' : 'https'}://${endpointText({ host: dialableIp(httpHost), port: httpPort })}`
   )
 
-/** The node's key is used only if the node asks for a token. */
+/** The node's key is used only if the node requires a token. */
 async function contactOwn(settings: StartSettings, machine: Machine): Promise<Contact> {
   const url = ownUrl(settings)
   const presented = await machine.present(false)
@@ -205,7 +205,7 @@ async function contactOwn(settings: StartSettings, machine: Machine): Promise<Co
   }
 }
 
-/** Whether the node that answers is the one with this data directory, and not another that has taken its port. */
+/** Whether the responding node is the one with this data directory, and not another that has taken its port. */
 const isOwn = async ({ status }: Contact, { dataDirectory }: StartSettings, machine: Machine): Promise<boolean> =>
   status.peer === (await machine.peerOf(dataDirectory))
 

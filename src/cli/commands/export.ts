@@ -48,7 +48,7 @@ Exit codes: 0 done, or the reader of stdout has ended, 1 failed, 2 bad usage.`,
       const request = { ...selection, to: path === '-' ? print : path, skipLost }
       const exported = await exportKeys(await run.connect(cluster), run.files, request, run.progress).catch(
         (error: unknown) => {
-          if (isClosed) return undefined // as with `| head`
+          if (isClosed) return undefined // stdout was closed, as by `| head`
           if (hasPrinted) run.say('what was written to stdout is not complete:', 'stderr')
           throw error
         }

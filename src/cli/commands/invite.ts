@@ -15,7 +15,7 @@ type InviteAction =
   | { readonly kind: 'create'; readonly ttlMs: number | undefined }
   | { readonly kind: (typeof ACTIONS)[number] }
 
-/** `GET /v1/invites` */
+/** One invite in `GET /v1/invites`. */
 interface Listed {
   readonly required: boolean
   readonly invites: ReadonlyArray<{ readonly key: string; readonly expiresAt: number; readonly state: string }>
@@ -65,8 +65,8 @@ function readInviteAction(args: Arguments, words: string[]): InviteAction {
 /**
  * Returns what the command prints on stdout. For a new invite that is the invite alone, so that a script can capture
  * it.
- * @param note gets what is meant for a person
- * @throws {Error} if the node refuses or does not answer; the message says what to do
+ * @param note receives the human-readable notes
+ * @throws {Error} if the node rejects the request or does not respond; the message says what to do
  */
 async function inviteOutput(
   url: string,

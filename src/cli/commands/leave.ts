@@ -56,7 +56,7 @@ export const leaveCommand = defineCommand({
   parse(args) {
     const urls = readNodes(args)
     const [member] = args.texts('node')
-    // Which node leaves for good must not depend on which one answers, nor on a variable that is set for other
+    // Which node leaves permanently must not depend on which one responds, nor on a variable that is set for other
     // commands.
     const advice = `say which node leaves, by its address or with -node; ${args.usage}`
     const isInVariable = args.words.length === 0 && !args.has('url') && args.variable(URL_VARIABLE) !== undefined
@@ -71,8 +71,8 @@ export const leaveCommand = defineCommand({
 })
 
 /**
- * Asks the node at `url` to let a member leave (that node itself if `name` is undefined), and waits until that member
- * holds no data.
+ * Sends the node at `url` a leave request for a member (that node itself if `name` is undefined), and waits until that
+ * member holds no data.
  * @throws {Error} if it cannot leave; the message says why, and what to do
  */
 export async function leaveCluster(url: string, name: string | undefined, io: LeaveIo): Promise<void> {
@@ -98,7 +98,7 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
   for (let staysCount = 0, idleCount = 0; ;) {
     const peers = await node.members<Member>()
     const members = peers.filter(isAdmitted)
-    // By its member id, because a new node may take over its name at any moment.
+    // Looks the member up by id, because a new node may take over its name at any moment.
     const found = members.find(({ memberId }) => memberId === leavingMemberId)
     // A member can also be lost while it is leaving.
     isLost ||= found === undefined ? !isReported : found.peer === '' || isUnreachable(found.health ?? '')
@@ -176,7 +176,7 @@ function freeNameLines(member: string, peers: readonly Member[]): readonly strin
 }
 
 /**
- * Creates a client for the node at `url`. If that node does not answer, the client's error suggests repeating the
+ * Creates a client for the node at `url`. If that node does not respond, the client's error suggests repeating the
  * command at another address. The suggested command must name the leaving member with `-node`, or else the node at the
  * other address would leave instead.
  */
@@ -197,7 +197,8 @@ function absentText(member: string, others: readonly Member[]): string | undefin
 }
 
 /**
- * The message names two possible causes, a large copy and a full disk, because the queried node cannot tell them apart.
+ * The message names two possible causes, a large snapshot transfer and a full disk, because the queried node cannot
+ * tell them apart.
  */
 const slowLossText = (member: string): string =>
   `${member} is still being replaced: either large copies are being made, or a partition waits for a node with a full disk. ` +
@@ -206,7 +207,7 @@ const slowLossText = (member: string): string =>
 /**
  * Checks that the cluster has a coordinator, because only the coordinator can complete or cancel a leave. The check
  * requests the scaling plan, which only the coordinator can provide.
- * @throws {Error} if no coordinator answers
+ * @throws {Error} if no coordinator responds
  */
 async function checkCoordinator(node: NodeClient, member: string): Promise<void> {
   const { status } = await node.ask(`/v1/cluster/plan?timeout=${DECISION_MS_MAX}`, 'GET', 2 * DECISION_MS_MAX)
@@ -217,7 +218,7 @@ async function checkCoordinator(node: NodeClient, member: string): Promise<void>
 }
 
 /**
- * Checks that the asked node is a member. The node's own refusal says "try again", which is wrong for a node that waits
+ * Checks that the queried node is a member. The node's own error says "try again", which is wrong for a node that waits
  * to replace a lost member: once it is admitted, the same command makes the new node leave.
  * @throws {Error} if it is not a member; the message names the next command
  */

@@ -98,7 +98,7 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
   const { key, ttlMs, waitMs } = action
   const interrupted = new AbortController()
   let onSignal = (signal: NodeJS.Signals): void => {
-    // The first signal leaves time to give up the place in the queue.
+    // The first signal leaves time to leave the lock's queue; a second one exits at once.
     if (interrupted.signal.aborted) process.exit(exitCodeOf(signal))
     interrupted.abort(signal)
   }
@@ -145,7 +145,7 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
   }
   onSignal = (signal) => {
     process.exit(exitCodeOf(signal))
-  } // the lock then ends after its ttl
+  } // the lock then expires
   return release(session, lock, await command.ended)
 }
 
@@ -239,8 +239,8 @@ async function awaitGroup(groupId: number, streams: Session['streams']): Promise
 }
 
 /**
- * The terminal sends its signals only to this process. After Ctrl-Z nothing renews the lock, so the command must not go
- * on either.
+ * The terminal sends its signals only to this process. After Ctrl-Z nothing renews the lock, so the command must not
+ * run either.
  */
 function followTerminal(signal: (name: NodeJS.Signals) => void): void {
   process.on('SIGTSTP', () => {

@@ -9,7 +9,7 @@ import { durationText, jsonText, sizeText, tableText, UNKNOWN } from '../output/
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
-/** One member in `GET /v1/members`; a field that the asked node does not know is null. */
+/** One member in `GET /v1/members`; a field that the queried node does not know is null. */
 interface Member {
   readonly name: string
   readonly peer: string
@@ -57,8 +57,9 @@ uptime.
 })
 
 /**
- * Asks the node at `url` for the members and its status, and renders them as a table with advice below, or as JSON.
- * @throws {Error} if the node does not answer, or its answer is not that of a GoKeyDB node; the message says what to do
+ * Queries the node at `url` for the members and its status, and renders them as a table with advice below, or as JSON.
+ * @throws {Error} if the node does not respond, or its response is not that of a GoKeyDB node; the message says what to
+ * do
  */
 export async function membersText(
   url: string,
@@ -83,8 +84,8 @@ export async function membersText(
 }
 
 /**
- * Returns notes on the members other than the asked node: why details are missing for some that are running, and which
- * are low on disk space. `adviceOf` covers the asked node's own disk.
+ * Returns notes on the members other than the queried node: why details are missing for some that are running, and
+ * which are low on disk space. `adviceOf` covers the queried node's own disk.
  */
 function notesOf(members: readonly Member[]): string[] {
   const others = members.filter(
@@ -108,7 +109,7 @@ function notesOf(members: readonly Member[]): string[] {
 }
 
 /**
- * Returns the asked node's advice on which member to restart, if its configuration file places copies on it and the
+ * Returns the queried node's advice on which member to restart, if its configuration file places replicas on it and the
  * cluster follows an older file. Such a node can be ready. Its status then has no reasons, and only its readiness
  * checks have the advice.
  */
@@ -129,7 +130,7 @@ function diskText({ freeSpace, freeBytes }: Member): string {
   return `${sizeText(freeBytes)}${freeSpace === 'none' ? ' (full)' : freeSpace === 'short' ? ' (nearly full)' : ''}`
 }
 
-/** As `--join` takes it. */
+/** The member's address, in the form that `--join` accepts. */
 function peerAddressText({ multiaddrs }: Member): string {
   const multiaddr = multiaddrs.find((each) => !isLoopbackMultiaddr(each)) ?? multiaddrs[0]
   return multiaddr === undefined ? '-' : endpointText(endpointOf(multiaddr))

@@ -27,8 +27,9 @@ export const partitionsCommand = defineCommand({
 })
 
 /**
- * Asks the node at `url` for the partitions, and renders them as a table with explanations below, or as JSON.
- * @throws {Error} if the node does not answer, or its answer is not that of a GoKeyDB node; the message says what to do
+ * Queries the node at `url` for the partitions, and renders them as a table with explanations below, or as JSON.
+ * @throws {Error} if the node does not respond, or its response is not that of a GoKeyDB node; the message says what to
+ * do
  */
 export async function partitionsText(
   url: string,
@@ -42,9 +43,8 @@ export async function partitionsText(
 }
 
 /**
- * Renders one line per partition, followed by notes if any partition's master is unconfirmed, missing or
- * unknown.
- * @param address the address of the asked node, as it is written on the command line
+ * Renders one line per partition, followed by notes if any partition's master is unconfirmed, missing or unknown.
+ * @param address the address of the queried node, as it is written on the command line
  */
 export function renderPartitions(partitions: readonly Partition[], address: string): string {
   const seeMembers = `"gokeydb members ${address}" shows why`

@@ -61,8 +61,8 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
 /**
  * Declares members of a cluster permanently lost, which may be none. Then waits until the partitions that lost their
  * quorum accept writes again.
- * @throws {Error} if the cluster refuses, or partitions still have no master after `PATIENCE_MS`; the message says why,
- * and what to do
+ * @throws {Error} if the cluster rejects the request, or partitions still have no master after `PATIENCE_MS`; the
+ * message says why, and what to do
  */
 export async function recoverCluster(url: string, lost: readonly string[], io: LeaveIo): Promise<void> {
   const node = new NodeClient(url, 'recover', lost.length === 0 ? [] : [`--lost ${lost.join(',')}`], io)
@@ -77,7 +77,7 @@ export async function recoverCluster(url: string, lost: readonly string[], io: L
     io.say(
       `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} declared lost: the cluster continues without ${lost.length > 1 ? 'them' : 'it'}`
     )
-  await node.ask(`/v1/cluster/map?after=${numberIn(before, 'epoch') ?? 0}&timeout=${MAP_UPDATE_MS_MAX}`) // waits for the new map, because the asked node may be the last to learn of the decision
+  await node.ask(`/v1/cluster/map?after=${numberIn(before, 'epoch') ?? 0}&timeout=${MAP_UPDATE_MS_MAX}`) // waits for the new map, because the queried node may be the last to learn of the decision
   const lines = summaryOf(recoveriesIn(before), recoveriesIn((await node.ask('/v1/cluster/map')).body), lost.length > 0)
   for (const line of lines) io.say(line)
   for (let waitedMs = 0; waitedMs < PATIENCE_MS; waitedMs += POLL_INTERVAL_MS) {

@@ -25,8 +25,8 @@ It also cancels all unused invites, and only invited nodes are admitted from the
 })
 
 /**
- * Shuts a node out, and returns what the command prints.
- * @throws {Error} if the node refuses or does not answer; the message says what to do
+ * Revokes a node, and returns what the command prints.
+ * @throws {Error} if the node rejects the request or does not respond; the message says what to do
  */
 async function revokeOutput(
   url: string,

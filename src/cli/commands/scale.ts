@@ -78,7 +78,7 @@ export const scaleCommand = defineCommand({
 
 function readAction(args: Arguments): ScaleAction {
   const [first = ''] = args.words
-  // An IPv4 address has four parts.
+  // Tells a partition count from an IPv4 address, which has four parts.
   if (/^[-+]?[0-9.]+$/.test(first) && first.split('.').length < 4) {
     const wrong = partitionCountProblem(Number(first))
     if (wrong !== undefined)
@@ -96,7 +96,7 @@ function readAction(args: Arguments): ScaleAction {
  * Shows, proposes, starts or cancels a change of the number of partitions, through the node at `url`. After starting or
  * cancelling a plan, it shows the progress until the plan has ended.
  * @returns the plan in its last state
- * @throws {Error} if the request was refused, the plan was cancelled, or no node answers; the message says why
+ * @throws {Error} if the request was rejected, the plan was cancelled, or no node responds; the message says why
  */
 export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo): Promise<Plan> {
   const command = action.kind === 'show' ? 'scale' : `scale ${action.kind === 'cancel' ? 'cancel' : action.partitions}`
@@ -167,8 +167,8 @@ class Scaling {
 
   /**
    * Requests a change of the plan.
-   * @param isDone returns whether a plan shows that the change has taken effect. It is called after a refusal, because
-   * the refused request may be a retry: an earlier attempt may have succeeded, and only its answer was lost
+   * @param isDone returns whether a plan shows that the change has taken effect. It is called after a rejection,
+   * because the rejected request may be a retry: an earlier attempt may have succeeded, and only its response was lost
    */
   async #change(request: string, isDone: (plan: Plan) => boolean): Promise<void> {
     const { status, body } = await this.#cluster.ask(`/v1/cluster/${request}`, 'POST')

@@ -92,14 +92,14 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
   return lostCount === 0 ? EXIT.done : EXIT.failed
 }
 
-/** Lets the node gather the next page while the caller prints one. */
+/** Prefetches the next page while the caller prints the current one. */
 async function* oneAhead<Page>(begin: (signal: AbortSignal) => AsyncIterator<Page, void>): AsyncGenerator<Page, void> {
   const ended = new AbortController()
   const pages = begin(ended.signal)
   try {
     for (let page = await pages.next(); page.done !== true;) {
       const next = pages.next()
-      next.catch(() => {}) // it is thrown below, unless the caller has stopped
+      next.catch(() => {}) // rethrown below, unless the caller has stopped
       await setImmediate() // so that the request is sent
       yield page.value
       page = await next

@@ -10,10 +10,10 @@ import { Terminal } from '../output/terminal.js'
 import { countText, jsonText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
-/** How often the members are asked, and how often the progress gets a line if there is no terminal, in ms. */
+/** How often the members are polled, and how often the progress gets a line if there is no terminal, in ms. */
 const ASK_EVERY_MS = 250
 const LINE_EVERY_MS = 10_000
-/** A member is given up after this many ms without an answer, or with answers but without progress. */
+/** A member times out after this many ms without a response, or without progress. */
 const SILENT_MS_MAX = 15_000
 const STALLED_MS_MAX = 60_000
 
@@ -56,12 +56,12 @@ interface MemberAnswer {
   readonly progress?: MemberProgress
 }
 
-/** One member during a run. */
+/** Tracks one member's progress during a scrub. */
 class Followed {
   readonly name: string
-  /** Its last answer. */
+  /** The progress that the member last reported. */
   progress: MemberProgress | undefined
-  /** In this run, over its restarts. */
+  /** The bytes read in this scrub, summed across restarts. */
   readBytes = 0
   #answer: MemberAnswer['answer'] = 'silent'
   #answeredMs: number
@@ -87,7 +87,7 @@ class Followed {
     return nowMs < this.#answeredMs + SILENT_MS_MAX && nowMs < this.#advancedMs + STALLED_MS_MAX
   }
 
-  /** Why it was not read and compared completely, or null. */
+  /** Why the member was not scrubbed completely, or null. */
   get problem(): string | null {
     const { leftCount = 1, waitingCount = 0, uncomparedCount = 0 } = this.progress ?? {}
     if (leftCount === 0)
@@ -102,8 +102,8 @@ class Followed {
 }
 
 /**
- * Begins a run, and shows its progress until each member has finished or was given up.
- * @throws {Error} if the request is refused, or no node answers
+ * Starts a scrub, and shows its progress until each member has finished or timed out.
+ * @throws {Error} if the request is rejected, or no node responds
  */
 export async function scrubCluster(
   cluster: Pick<ClusterClient, 'ask'>,

@@ -16,9 +16,7 @@ export interface SelfSignedRequest {
   readonly days: number
 }
 
-/**
- * The defaults. Apple's systems refuse certificates that are valid for more than 825 days.
- */
+/** The defaults. Apple's systems reject certificates that are valid for more than 825 days. */
 const SELF_SIGNED = { directory: './tls', days: 730 } as const
 const DAYS_MAX = 36_500
 const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1']
@@ -77,7 +75,7 @@ function hostsOfThisMachine(): string[] {
 
 /**
  * Writes `key.pem`, which only its owner may read, and `cert.pem`.
- * @returns what to do with them
+ * @returns instructions for the user
  * @throws {Error} if one of them exists or cannot be written; neither is changed then
  */
 export async function writeSelfSigned({ hosts: given, directory, days }: SelfSignedRequest): Promise<string> {
@@ -89,7 +87,8 @@ export async function writeSelfSigned({ hosts: given, directory, days }: SelfSig
     )
   const hosts = [...new Set([...(given.length > 0 ? given : hostsOfThisMachine()), ...LOOPBACK_HOSTS])]
   const { cert, key, lastDay } = await selfSigned(hosts, days)
-  // Everybody may read the certificate, but whoever can replace it chooses what clients trust.
+  // The directory is world-readable, but only its owner may write: replacing the certificate changes what clients
+  // trust.
   mkdirSync(directory, { recursive: true, mode: 0o755 })
   writeFileSync(keyPath, key, { flag: 'wx', mode: PRIVATE_FILE_MODE })
   try {

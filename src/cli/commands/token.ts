@@ -73,7 +73,7 @@ See docs/reference/security.md.`,
     tokenText(await firstAnswering(urls), action, { json, ...(await present()) })
 })
 
-/** Takes the action's words from the front of `words`. Undefined if `args` has noted a problem. */
+/** Takes the action's words from the front of `words`. Undefined if `args` has recorded an error. */
 function readTokenAction(args: Arguments, words: string[]): TokenAction | undefined {
   const kind = words.shift()
   if (kind !== 'create' && kind !== 'list' && kind !== 'revoke')
@@ -106,7 +106,7 @@ function readTokenAction(args: Arguments, words: string[]): TokenAction | undefi
 
 /**
  * Returns what the command prints on stdout. For `create` that is the secret alone, so that a script can capture it.
- * @throws {Error} if the node refuses or does not answer; the message says what to do
+ * @throws {Error} if the node rejects the request or does not respond; the message says what to do
  */
 async function tokenText(
   url: string,

@@ -26,7 +26,7 @@ export const topCommand = defineCommand({
   }
 })
 
-/** Draws the picture whenever it changes, until the user quits. */
+/** Redraws the dashboard on each change, until the user quits. */
 async function showLive(follower: Follower): Promise<void> {
   let quit = (): void => {}
   const hasQuit = new Promise<void>((resolve) => {

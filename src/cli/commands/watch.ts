@@ -82,7 +82,7 @@ async function watch({ request, limit }: WatchAction, { backend, database, json,
   return EXIT.done
 }
 
-/** Changes look as a node sends them. The position after a transaction comes with its last change. */
+/** Formats changes as the HTTP API does. The position after a transaction comes with its last change. */
 function eventJson(event: FollowedEvent, database: number): readonly JsonObject[] {
   if (event.kind !== 'changes') return [{ ...event }]
   return event.changes.map((change, index) => ({

@@ -18,7 +18,7 @@ import type { Flags } from '../parsing/flag.js'
 /** How often the progress is shown, in ms: redrawn at a terminal, and as a line of its own in a log. */
 const REDRAW_EVERY_MS = 100
 const LINE_EVERY_MS = 10_000
-/** A rate that is measured over fewer ms than this says little. */
+/** No rate is shown before this many ms, because it would be unreliable. */
 const RATE_AFTER_MS = 500
 /** A backup or a restore is long and runs unattended, so it waits for a node to restart. */
 const TIMEOUT_MS_DEFAULT = 60_000
@@ -50,13 +50,17 @@ export function readPaths(args: Arguments, dash: 'stdin' | 'stdout'): readonly s
   return words
 }
 
-/** @param stream the one that `-` stands for @throws {BackupError} if it is used, and is a terminal */
+/**
+ * Rejects `-` if it refers to a terminal.
+ * @param stream the stream that `-` stands for
+ * @throws {BackupError}
+ */
 export function refuseTerminal(paths: readonly string[], stream: { readonly isTTY?: boolean }): void {
   if (paths.includes('-') && stream.isTTY === true)
     throw new BackupError('a backup is not text, and - is a terminal here; name a file, or use a pipe')
 }
 
-/** One run of such a command: its files, its connections and its progress. */
+/** The files, connections and progress display of one backup, restore, verify, import or export. */
 export class BackupRun {
   readonly streams: Streams
   readonly files: Files

@@ -10,7 +10,7 @@ import type { Arguments } from '../parsing/arguments.js'
 import type { Command, CommandInfo, Context } from '../parsing/command.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 
-/** What `lock` tells its command, and what `--fenced` reads. */
+/** The environment variables that `lock` sets for its child command, and that `--fenced` reads. */
 export const LOCK_VARIABLES = {
   key: 'GOKEYDB_LOCK_KEY',
   token: 'GOKEYDB_LOCK_TOKEN',
@@ -25,12 +25,12 @@ const TIMEOUT_FLAGS = {
   timeout: { value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` }
 } as const satisfies Flags
 
-/** `Arguments.bytes` obeys it. */
+/** The flag that makes `Arguments.bytes` decode backslash escapes. */
 export const ESCAPED_FLAG: Flag = {
   help: 'keys and values in arguments have escapes, as in tables: \\xNN for any byte, \\n, \\r, \\t and \\\\'
 }
 
-/** What the command line of a data command says. */
+/** The parsed command line of a data command. */
 export interface DataLine<Action> {
   /** Empty for the cluster on this machine. */
   readonly urls: readonly string[]
@@ -42,7 +42,7 @@ export interface DataLine<Action> {
 }
 
 interface DataCommand<Action, FlagName extends string> extends CommandInfo {
-  /** Besides `--url`, `--data`, `--db` and `--timeout`. */
+  /** The command's flags besides `--url`, `--data`, `--db` and `--timeout`. */
   readonly flags: Flags<FlagName>
   /** False for a command without `--db`. */
   readonly hasDatabase?: false

@@ -8,7 +8,7 @@ import { countText, listText, messageOf } from '../output/text.js'
 import type { BackupRun } from './backup-run.js'
 import { EXIT } from './exit-codes.js'
 
-/** `--json` lists this many refusals. On stderr, all are named. */
+/** `--json` lists at most this many rejected keys. Stderr lists all. */
 const LISTED_MAX = 1000
 
 interface Asked {

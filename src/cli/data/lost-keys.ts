@@ -17,7 +17,7 @@ export function lostLines({ count, named }: LostKeys, isIncremental: boolean, wh
   ]
 }
 
-/** The same as fields for `--json`. */
+/** The lost keys as fields for `--json`. */
 export const lostFacts = ({ count, named }: LostKeys): object => ({
   lostCount: count,
   lost: named.map(({ database, key }) =>

@@ -4,9 +4,9 @@ import { EXIT } from './exit-codes.js'
 import { escapedText, jsonLine } from '../output/escapes.js'
 import type { Streams } from '../output/streams.js'
 
-/** What a running command works with. */
+/** The client and streams of a running data command. */
 export interface Session {
-  /** For output that needs more than `db` tells. */
+  /** For commands that print more detail than `db` returns. */
   readonly backend: HttpBackend
   /** A view of `database`. */
   readonly db: Database
@@ -28,11 +28,11 @@ export async function refusal(
   body: JsonObject
 ): Promise<number> {
   streams.tell(sentence)
-  if (json) await streams.print(jsonLine(body)).catch(() => false) // the exit code and stderr have said enough
+  if (json) await streams.print(jsonLine(body)).catch(() => false) // the exit code and stderr already report the error
   return exitCode
 }
 
-/** Prints the answer to a write. If that fails, the exit code must still say that the write was made. */
+/** Prints the result of a write. If that fails, the exit code must still say that the write was made. */
 export async function printWritten({ streams }: Session, text: string): Promise<void> {
   await streams.print(text).catch((error: unknown) => {
     streams.tell(`the request was carried out, but ${(error as Error).message}`)

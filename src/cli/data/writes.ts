@@ -11,7 +11,7 @@ import type { Arguments } from '../parsing/arguments.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 
-/** A check, and the flag that asked for it. */
+/** A transaction check, and the flag that requested it. */
 export interface Condition {
   readonly flag: string
   readonly check: Check
@@ -67,8 +67,8 @@ export function ttlOf(args: Arguments): Expiry | undefined {
 }
 
 /**
- * `POST /v1/batch`, whose answer `--json` prints as it is. A failed check is an answer, with status 412.
- * @param kind only a batch that is `atomic` can have an idempotency key, and so be sent again
+ * `POST /v1/batch`, whose response `--json` prints as it is. A failed check is returned, with status 412.
+ * @param kind only a batch that is `atomic` can have an idempotency key, and so be retried
  */
 export async function sendBatch(
   { backend }: Session,

@@ -9,19 +9,19 @@ import { someOf } from './network.js'
 const { ok, skipped, warning } = diagnosesOf('clock')
 
 const ASK_MS_MAX = 2000
-/** Nodes warn from this distance on. */
+/** The clock skew from which nodes warn, in ms. */
 const FAR_MS = 2000
 export const SET_THE_CLOCK = 'Set the clock, and keep it right with NTP: timedatectl set-ntp true'
 
 export const distanceText = (aheadMs: number): string =>
   `${(Math.abs(aheadMs) / 1000).toFixed(1)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
 
-/** Whether a clock is certainly far from another. @param errorMs how uncertain the measurement is */
+/** Whether clock skew certainly exceeds the threshold. @param errorMs the uncertainty of the measurement */
 export const isFar = (aheadMs: number, errorMs: number): boolean => Math.abs(aheadMs) - errorMs > FAR_MS
 
 /**
- * Compares this machine's clock with those of running nodes. If none runs, it asks systemd whether NTP has set the
- * clock.
+ * Compares this machine's clock with those of running nodes. If none runs, it checks with systemd whether NTP has set
+ * the clock.
  */
 export async function clockDiagnosis(
   others: ReadonlyArray<Endpoint & { readonly name: string }>,
@@ -66,8 +66,8 @@ export async function clockDiagnosis(
 }
 
 /**
- * By how much this machine's clock is ahead of the `Date` header of a node, which counts whole seconds. Empty if there
- * is no such answer.
+ * By how much this machine's clock is ahead of the `Date` header of a node, which has a resolution of one second. Empty
+ * if there is no such response.
  */
 function clockAt(
   { host, port }: Endpoint,

@@ -30,7 +30,7 @@ export const secretFileDiagnoses = (paths: readonly string[], machine: Machine):
       )
     )
 
-/** Looks at settings that are valid for what is unwise. */
+/** Finds settings that are valid but risky. */
 export function* configurationDiagnoses(
   settings: StartSettings,
   file: string | undefined,
@@ -55,14 +55,14 @@ export function* configurationDiagnoses(
     yield warning(
       'no_secret',
       'There is no secret, so unless the cluster needs invites, any machine that reaches the port for nodes can join and read all data.',
-      'Set one with --secret-file (docs/how-to/the-secret.md).'
+      'Set one with --secret-file (docs/how-to/secret-rotation.md).'
     )
   }
   if (fallback !== undefined)
     yield warning(
       'secret_changing',
       "A change of the cluster's secret is not finished.",
-      'Finish it, and remove the fallback (docs/how-to/the-secret.md).'
+      'Finish it, and remove the fallback (docs/how-to/secret-rotation.md).'
     )
   const expiry = tls && new CredentialsWatcher(tls, () => {}, silentLogger).report().warning
   if (expiry !== undefined) yield warning('certificate', 'The TLS certificate needs attention.', expiry)

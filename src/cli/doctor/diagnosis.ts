@@ -7,20 +7,20 @@ import { COLUMNS_MAX, countText, jsonText, wrappedLines } from '../output/text.j
 export const AREAS = ['configuration', 'ports', 'disk', 'clock', 'reachability', 'versions', 'cluster'] as const
 export type Area = (typeof AREAS)[number]
 
-/** The result of one look. `skipped` means that it could not be taken, which does not count as a problem. */
+/** The result of one check. `skipped` means that the check could not run, which is not a failure. */
 export interface Diagnosis {
   readonly area: Area
-  /** Stable, for programs. */
+  /** A stable, machine-readable identifier. */
   readonly code: string
   readonly severity: Severity | 'skipped'
   readonly what: string
-  /** What to do. Empty if all is well. */
+  /** The recommended action. Empty if the check passed. */
   readonly next: string
 }
 
 type Maker = (code: string, what: string, next?: string) => Diagnosis
 
-/** Short ways to write the diagnoses of one area. */
+/** Returns a diagnosis factory for each severity, for one area. */
 export function diagnosesOf(area: Area): Readonly<Record<Diagnosis['severity'], Maker>> {
   const maker =
     (severity: Diagnosis['severity']): Maker =>
@@ -53,7 +53,7 @@ export function reportOf(found: readonly Diagnosis[], json: boolean): Outcome {
   }
 }
 
-/** A sentence in the columns to the right of `head`. */
+/** Wraps a sentence with a hanging indent after `head`. */
 const hanging = (head: string, sentence: string): string[] =>
   wrappedLines(oneLine(sentence), COLUMNS_MAX - head.length).map(
     (line, at) => `${at === 0 ? head : ' '.repeat(head.length)}${line}`

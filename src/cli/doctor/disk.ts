@@ -5,7 +5,7 @@ import type { DirectoryFacts, LogFacts, Machine } from './machine.js'
 
 const { ok, warning, critical } = diagnosesOf('disk')
 
-/** A disk that does not answer within this many ms hangs. */
+/** A disk that does not respond within this many ms counts as hung. */
 const EXAMINE_MS_MAX = 10_000
 /** Every write waits for an fsync. SSDs need 0.1 to 5 ms, and hard disks about 10. */
 const SYNC_SLOW_MS = 25
@@ -15,7 +15,7 @@ const LOW_BYTES_MAX = 10 * 1024 ** 3
 /** A node has about eight entries in its directory. */
 const ENTRIES_SHOWN_MAX = 10
 
-/** Examines a data directory. Undefined if the disk does not answer. */
+/** Examines a data directory. Undefined if the disk does not respond. */
 export const examineInTime = (directory: string, machine: Machine): Promise<DirectoryFacts | undefined> =>
   Promise.race([machine.examine(directory), sleep(EXAMINE_MS_MAX, undefined, { ref: false })])
 
@@ -42,7 +42,7 @@ export function* diskDiagnoses(directory: string, facts: DirectoryFacts | undefi
     yield critical(
       'data_lost',
       `${directory} belonged to a node, but its database is gone.`,
-      'Mount the right disk, or remove the whole directory and start as a new node (docs/how-to/when-a-machine-is-lost.md).'
+      'Mount the right disk, or remove the whole directory and start as a new node (docs/how-to/disaster-recovery.md).'
     )
   else
     yield ok(
@@ -93,12 +93,12 @@ function dataExposed(directory: string, exposed: readonly string[]): Diagnosis {
   )
 }
 
-/** These are only warnings, because it takes the database to tell whether a file is needed. */
+/** Findings about log files are only warnings, because only the opened database knows whether a file is needed. */
 function* logDiagnoses(
   folder: string,
   { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts
 ): Iterable<Diagnosis> {
-  const replace = 'replace this node (docs/how-to/when-a-machine-is-lost.md).'
+  const replace = 'replace this node (docs/how-to/disaster-recovery.md).'
   if (fileCount === 0)
     yield warning(
       'log_missing',

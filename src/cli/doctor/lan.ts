@@ -9,13 +9,13 @@ import type { Machine } from './machine.js'
 
 const reach = diagnosesOf('reachability')
 
-/** The cards that container engines and hypervisors make for their guests. */
+/** The network interfaces that container engines and hypervisors make for their guests. */
 const GUEST_CARD = /^(docker|br-|veth|virbr|cni|podman|flannel|lxc|lxd|vmnet|vboxnet)/
-/** The addresses that `@libp2p/mdns` tells, as far as LANs use them. */
+/** The private address ranges that `@libp2p/mdns` announces and LANs use. */
 const PRIVATE_IP =
   /^(10|127|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|^f[cd].*:/
 
-/** What keeps `--mdns` from working on this machine without any error. */
+/** Finds conditions under which `--mdns` fails silently on this machine. */
 export async function lanDiagnoses(
   { hasMdns, listen, announce }: StartSettings,
   machine: Pick<Machine, 'lanRoute' | 'cards'>

@@ -1,14 +1,14 @@
 import type { WithToken } from '../asking/ask-node.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 
-/** What `examineLog` of `src/disk/level` finds. It documents the fields. */
+/** The result of `examineLog` in `src/disk/level`, which documents the fields. */
 export interface LogFacts {
   readonly fileCount: number
   readonly damaged: readonly string[]
   readonly isElsewhere: boolean
 }
 
-/** What `examineDirectory` of `src/disk/level` finds. It documents the fields. */
+/** The result of `examineDirectory` in `src/disk/level`, which documents the fields. */
 export type DirectoryFacts =
   | { readonly unusable: string; readonly advice?: string }
   | {
@@ -33,31 +33,31 @@ export interface Resolved {
 
 /** What the doctor needs to know of this process and its machine. */
 export interface Machine {
-  /** Of GoKeyDB. */
+  /** The GoKeyDB version. */
   readonly version: string
-  /** Infinity without a limit. */
+  /** The container's memory limit, or Infinity. */
   readonly containerBytes: number
   readonly descriptorsMax: number
   readonly readFile: ReadFile
-  /** In ms since 1970. */
+  /** Unix time in ms. */
   timeMs(): number
   examine(directory: string): Promise<DirectoryFacts>
   /** Whether the mode of a file gives other users any permission. False if it cannot be found. */
   isExposed(path: string): boolean
   /** The peer id of the key in a data directory, if it has one that can be read. */
   peerOf(directory: string): Promise<string | undefined>
-  /** Whether the node at each address has the secret, or the fallback. It gets no connection by this. */
+  /** Whether the node at each address has the secret, or the fallback. The test establishes no peer connection. */
   tryHandshakes(
     multiaddrs: readonly string[],
     secrets: Pick<StartSettings, 'secret' | 'fallback'>
   ): Promise<Array<'accepted' | 'wrong_secret' | 'unanswered'>>
   /** The addresses that a multiaddr with a name stands for. */
   resolveName(multiaddr: string): Promise<Resolved>
-  /** What a node with these settings would find on the LAN. Other nodes do not find the doctor by this. */
+  /** What a node with these settings would find on the LAN. The doctor does not announce itself. */
   searchLan(settings: StartSettings): Promise<Resolved>
   /** The address from which mDNS is sent, or why it cannot be. */
   lanRoute(): Promise<{ readonly from: string } | { readonly error: string }>
-  /** The IPv4 addresses of the network cards, without loopback. */
+  /** The IPv4 addresses of the network interfaces, without loopback. */
   cards(): ReadonlyArray<{ readonly name: string; readonly address: string }>
   /**
    * Reads the command's token and client certificate.

@@ -99,8 +99,8 @@ export async function portDiagnoses({ httpHost, httpPort, redisPort, listen }: S
 }
 
 /**
- * What can be said before a node starts: whether it reaches the others and has their secret, and whether its addresses
- * are of any use to them.
+ * Checks before a node starts: whether it reaches the others and has their secret, and whether its addresses are of any
+ * use to them.
  */
 export async function reachDiagnoses(settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
   const { name, nodes, listen, announce } = settings
@@ -236,7 +236,7 @@ async function handshakeDiagnoses(
       (accepting.length > 0 ? reach.warning : reach.critical)(
         'secret_refused',
         what,
-        'Give all nodes the same secret. To change it without a stop, follow docs/how-to/the-secret.md.'
+        'Give all nodes the same secret. To change it without a stop, follow docs/how-to/secret-rotation.md.'
       )
     )
   }

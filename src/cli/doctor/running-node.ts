@@ -70,7 +70,7 @@ const AREA_BY_CODE: Readonly<Record<string, Area>> = {
 const isStatus = (body: unknown): body is Status =>
   isObject(body) && typeof body['name'] === 'string' && Array.isArray(body['multiaddrs'])
 
-/** @throws {Error} if no node answers, or it refuses */
+/** @throws {Error} if no node responds, or the request is rejected */
 export async function contact(node: NodeClient, machine: Machine): Promise<Contact> {
   const askedMs = machine.timeMs()
   const { status, body } = await node.ask('/status', 'GET', ASK_MS_MAX)
@@ -83,7 +83,7 @@ export async function contact(node: NodeClient, machine: Machine): Promise<Conta
   }
 }
 
-/** Asks a running node about itself and its cluster. */
+/** Queries a running node about itself and its cluster. */
 export async function runningDiagnoses(reached: Contact, machine: Machine): Promise<Diagnosis[]> {
   const { node, status } = reached
   const failed = (error: unknown): Diagnosis[] => [

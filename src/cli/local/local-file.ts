@@ -8,7 +8,7 @@ import type { ReadFile } from '../start/resolve-start.js'
 export const LOCAL_NODE_COUNT_DEFAULT = 3
 const LOCAL_FILE = 'local.yaml'
 
-/** What `local` reads of the disk. */
+/** The file system operations that `local` needs. */
 export interface Files {
   readonly read: ReadFile
   readonly exists: (path: string) => boolean

@@ -9,7 +9,7 @@ import type { Supervisor } from './supervisor.js'
  */
 export type KeyProofs = (directory: string) => Promise<() => string>
 
-/** What `local` needs from the adapters. */
+/** The adapters that `local` needs. */
 export interface LocalHost {
   /** The memory that the container allows for all nodes together, or Infinity. */
   readonly containerBytes: number

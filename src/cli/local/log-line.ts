@@ -37,7 +37,7 @@ function parseObject(line: string): Readonly<Record<string, unknown>> | undefine
 
 const cut = (text: string): string => (text.length > MESSAGE_SIZE_MAX ? `${text.slice(0, MESSAGE_SIZE_MAX)}…` : text)
 
-/** Lets the same text through only once a minute. */
+/** Suppresses repeats of the same text for a minute. */
 export class RepetitionFilter {
   readonly #lastMs = new Map<string, number>()
   static readonly TEXTS_MAX = 500

@@ -47,7 +47,7 @@ export function resolveLocal(options: Options, files: Files, containerBytes = In
 
 function resolveFile(given: Options, file: string, readFile: ReadFile, containerBytes: number): LocalResult {
   const { report, problems } = gatherProblems()
-  // A node takes a port in a flag as its own, but counts up from one in a variable.
+  // A port in a flag is used as given, whereas a port in a variable is a base port that the nodes count up from.
   const ports = given.flags.filter(({ key }) => SINGLE_NODE_KEYS.includes(key))
   const env = Object.fromEntries(ports.map(({ key, texts }) => [variableOf(key), texts.join(',')]))
   const options: Options = {

@@ -33,13 +33,13 @@ export interface SupervisorIo extends Clock {
 }
 
 /**
- * Milliseconds that a node may take to stop. It first hands over the leadership of its partitions, which takes at most
- * 2 s.
+ * Milliseconds that a node may take to stop. It first transfers the leadership of its partitions, which takes at most 2
+ * s.
  */
 export const STOP_LIMIT_MS = 5000
 /** How long the supervisor waits after the start before it warns about nodes that are not ready yet, in ms. */
 export const START_PATIENCE_MS = 15_000
-/** How often the supervisor looks whether another process runs a node that it does not run itself, in ms. */
+/** How often the supervisor checks whether another process runs a node that it does not run itself, in ms. */
 export const HOLDER_EVERY_MS = 500
 
 interface Run {
@@ -54,7 +54,9 @@ interface Run {
    * old one is gone.
    */
   lab: 'killed' | 'restarting' | undefined
-  /** While it is stopped: why its process ended by itself, and the process that a user has started in its place. */
+  /**
+   * While the node is stopped: why its process ended by itself, and the process that a user has started in its place.
+   */
   failure: string | undefined
   holder: number | undefined
   holderTimer: Timer | undefined
@@ -94,8 +96,8 @@ export class Supervisor implements Processes {
   }
 
   /**
-   * Starts every node. Resolves once all have exited, with the exit code: 0 after `stop`, or 1 if all exited without
-   * being asked to.
+   * Starts every node. Resolves once all have exited, with the exit code: 0 after `stop`, or 1 if all exited
+   * unexpectedly.
    */
   start(): Promise<number> {
     this.#timers.push(
@@ -108,7 +110,8 @@ export class Supervisor implements Processes {
   }
 
   /**
-   * Asks all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them immediately.
+   * Signals all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them
+   * immediately.
    */
   stop(): void {
     if (this.#stopping) {
@@ -152,7 +155,7 @@ export class Supervisor implements Processes {
       : `${name} was started by hand, so the lab cannot kill, freeze or cut it off, and its check sends it no requests. To give it back to the lab, stop it ("kill ${holder}"), and restart it here.`
   }
 
-  /** Kills a node on purpose: that is not reported, and the supervisor goes on even if no node is left. */
+  /** Kills a node on purpose: that is not reported, and the supervisor continues even if no node is left. */
   kill(name: string): void {
     const run = this.#named(name)
     run.lab = 'killed'
@@ -194,7 +197,7 @@ export class Supervisor implements Processes {
     })
   }
 
-  /** The node gets its earlier port even if the system chose it, because an open page knows only that one. */
+  /** The node gets its earlier port even if the system chose it, because an open web UI knows only that one. */
   #respawn(run: Run): void {
     const { node, http = '' } = run
     const port = /:(\d+)$/.exec(http)?.[1]

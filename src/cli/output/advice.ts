@@ -18,9 +18,9 @@ export interface AdvisedMember {
   /** Milliseconds since the member's health last changed. */
   readonly sinceMs?: number
   readonly multiaddrs?: readonly string[]
-  /** The members to which this member has no direct way, each with the member that relays. */
+  /** The members to which this member has no direct connection, each with the member that relays. */
   readonly relayed?: ReadonlyArray<{ readonly to: string; readonly through: string | null }>
-  /** The running members that this member cannot connect to. Null if it has not answered. */
+  /** The running members that this member cannot connect to. Null if it has not responded. */
   readonly cannotReach?: readonly string[] | null
 }
 
@@ -66,9 +66,9 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
   const missing = admitted.filter(({ health }) => isUnreachable(health))
   const away = members.filter(
     ({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)
-  ) // including leaving members: one of them may have the only copy of a partition
+  ) // including leaving members: one of them may have the only replica of a partition
   const masterless = partitions?.masterless ?? 0
-  // A new node hears from the coordinator that no copies are missing, which can be later than its tolerance rises.
+  // A new node hears from the coordinator that no replicas are missing, which can be later than its tolerance rises.
   // Until then, the careful advice wins.
   const isAwaitingCopies =
     (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('copies: this node is new'))
@@ -160,10 +160,10 @@ export const OTHER_NAME_ADVICE =
   'to give its copies to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
 
 /**
- * Advice for when partitions have no master: start a missing member, or else declare all missing members
- * lost with `gokeydb recover`. The usual way, declaring them lost one at a time, needs a quorum.
+ * Advice for when partitions have no master: start a missing member, or else declare all missing members lost with
+ * `gokeydb recover`. The usual way, declaring them lost one at a time, needs a quorum.
  * @param isAnyLeft whether at least one admitted member can still be reached, so that a recovery could continue from
- * its copies
+ * its replicas
  */
 function masterlessAdvice(missing: readonly AdvisedMember[], address: string, isAnyLeft: boolean): readonly string[] {
   const names = missing.map(({ name }) => name)

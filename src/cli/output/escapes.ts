@@ -14,19 +14,19 @@ const hexOf = (bytes: Buffer): string => bytes.toString('hex').replace(/../g, '\
 const escapeOf = (character: string): string => SHORT[character] ?? hexOf(Buffer.from(character))
 
 /**
- * Bytes as one line that a terminal only shows. `unescapedBytes` reverts this. If the bytes are not UTF-8, all but
- * ASCII are written `\xNN`.
+ * Escapes bytes as one line without terminal control characters. `unescapedBytes` reverts this. If the bytes are not
+ * UTF-8, all but ASCII are written `\xNN`.
  */
 export function escapedText(bytes: Buffer): string {
   if (isUtf8(bytes)) return bytes.toString().replace(UNSAFE, escapeOf)
   return bytes.toString('latin1').replace(/[^ -~]|\\/g, (byte) => SHORT[byte] ?? hexOf(Buffer.from(byte, 'latin1')))
 }
 
-/** Text that a terminal only shows. Its lines, tabs and backslashes stay. */
+/** Escapes terminal control characters, but keeps line breaks, tabs and backslashes. */
 export const harmlessText = (text: string): string =>
   text.replace(UNSAFE, (character) => ('\\\n\t'.includes(character) ? character : escapeOf(character)))
 
-/** One line of JSON that a terminal only shows. */
+/** One line of JSON, with terminal control characters escaped. */
 export const jsonLine = (value: unknown): string => `${harmlessJson(value)}\n`
 
 /** The bytes of a text with the escapes `\xNN`, `\n`, `\r`, `\t` and `\\`. Undefined if it has any other backslash. */
@@ -42,5 +42,5 @@ export function unescapedBytes(text: string): Buffer | undefined {
   )
 }
 
-/** Text from another machine as one line that a terminal only shows. */
+/** Formats untrusted text as one line, with terminal control characters escaped. */
 export const oneLine = (text: string): string => harmlessText(text).replace(/[\n\t]+/g, ' ')

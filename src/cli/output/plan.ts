@@ -34,7 +34,7 @@ export interface Plan {
   readonly left: readonly Step[]
 }
 
-/** Whether an answer has the fields that identify it as a plan. */
+/** Whether a response has the fields that identify it as a plan. */
 export const isPlan = (body: unknown): body is Plan =>
   isObject(body) &&
   typeof body['state'] === 'string' &&
@@ -43,7 +43,7 @@ export const isPlan = (body: unknown): body is Plan =>
   Array.isArray(body['stages']) &&
   Array.isArray(body['left'])
 
-/** Whether the plan is still being carried out or reverted. */
+/** Whether the plan is still being executed or reverted. */
 export const isUnderWay = ({ state }: Plan): boolean => state === 'running' || state === 'cancelling'
 
 const KINDS = ['split', 'move', 'merge'] as const

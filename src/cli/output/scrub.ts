@@ -1,7 +1,7 @@
 import { escapedText, oneLine } from './escapes.js'
 import { barText, countText, durationText, listText, sizeText } from './text.js'
 
-/** The parts of an answer to `POST /v1/cluster/scrub`. `src/server/http/routes/scrub.ts` explains each field. */
+/** The parts of a response to `POST /v1/cluster/scrub`. `src/server/http/routes/scrub.ts` explains each field. */
 export interface Finding {
   readonly kind: 'damaged' | 'differing'
   readonly state: 'repaired' | 'open' | 'lost'
@@ -36,18 +36,18 @@ export interface ScrubResult {
   readonly elapsedMs: number
   readonly members: ReadonlyArray<{
     readonly name: string
-    /** Why it was not read and compared completely, or null. */
+    /** Why the member was not scrubbed completely, or null. */
     readonly problem: string | null
     readonly damagedBuckets: number
     readonly differingBuckets: number
     readonly omittedFindings: number
   }>
-  /** Damaged records that were repaired, and differing copies that were replaced. */
+  /** Damaged records that were repaired, and differing replicas that were replaced. */
   readonly repaired: readonly MemberFinding[]
-  /** These two are not repaired. */
+  /** This list and the next hold the findings that were not repaired. */
   readonly damaged: readonly MemberFinding[]
   readonly differing: readonly MemberFinding[]
-  /** Each once, however many members have reported it. */
+  /** The lost keys, deduplicated across members. */
   readonly lost: ReadonlyArray<Pick<Finding, 'partition' | 'bucket' | 'db' | 'key' | 'keyEncoding'>>
 }
 

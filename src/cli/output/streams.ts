@@ -52,7 +52,7 @@ export class Streams {
     })
   }
 
-  /** A sentence on stderr. It may quote keys and values. */
+  /** Writes a message to stderr. The message may safely quote keys and values. */
   tell(sentence: string): void {
     this.#stdio.stderr.write(`${harmlessText(sentence)}\n`)
   }

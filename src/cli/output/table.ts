@@ -14,7 +14,7 @@ export class Table {
   #header: readonly string[] | undefined
   readonly #widths: number[]
 
-  /** @param widths the least widths of the first columns */
+  /** @param widths the minimum widths of the first columns */
   constructor(header: readonly string[], widths: readonly number[] = []) {
     this.#header = header
     this.#widths = [...widths]
@@ -46,7 +46,7 @@ export class Table {
       })
   }
 
-  /** The values share the columns that the texts leave. */
+  /** Truncates stored values to the width that the text cells leave. */
   #withValuesCut(row: readonly Cell[]): string[] {
     const taken = row.reduce(
       (sum, cell, column) =>

@@ -31,7 +31,7 @@ export const listText = (words: readonly string[]): string =>
 /** The width of the help and of tables. */
 export const COLUMNS_MAX = 100
 
-/** Between two columns. */
+/** The separator between two columns. */
 export const GAP = '  '
 
 function widthsOf(rows: ReadonlyArray<readonly string[]>): number[] {
@@ -70,9 +70,7 @@ export function wrappedLines(text: string, columns: number): string[] {
   return [...lines, rest]
 }
 
-/**
- * Like `alignedText`, within `COLUMNS_MAX`: the widest columns are narrowed, and their cells go on in further lines.
- */
+/** Like `alignedText`, within `COLUMNS_MAX`: the widest columns are narrowed, and their cells wrap. */
 export function tableText(rows: ReadonlyArray<readonly string[]>): string {
   const widths = widthsOf(rows)
   for (

@@ -11,22 +11,22 @@ export type Environment = Readonly<Record<string, string | undefined>>
 export interface SplitLine {
   /** The values of each flag that was given. */
   readonly given: ReadonlyMap<string, readonly string[]>
-  /** The arguments that are no flags, including those after `--`. */
+  /** The positional arguments, including those after `--`. */
   readonly words: readonly string[]
   /** The arguments after the first `--`. */
   readonly afterDashes: readonly string[]
 }
 
 /**
- * The words, flags and variables of one command, as values. A reader notes what is wrong in `problems`, and returns
- * something harmless instead, so that all mistakes are reported together.
+ * Typed access to a command's positional arguments, flags and environment variables. Each accessor records errors in
+ * `problems` and returns a placeholder, so that all errors are reported together.
  */
 export class Arguments<FlagName extends string = string> {
   readonly problems: ConfigProblem[] = []
   readonly command: string
   /** `usage: gokeydb …`, for the end of a message. */
   readonly usage: string
-  /** Without the command's name. */
+  /** The positional arguments after the command's name. */
   readonly words: readonly string[]
   readonly afterDashes: readonly string[]
   readonly env: Environment
@@ -72,7 +72,7 @@ export class Arguments<FlagName extends string = string> {
     )
   }
 
-  /** A duration in whole ms. A number without a unit means seconds. */
+  /** A duration as an integer number of ms. A number without a unit means seconds. */
   ms(name: FlagName, minMs: number, maxMs = Number.MAX_SAFE_INTEGER): number | undefined {
     const [text] = this.texts(name)
     if (text === undefined) return undefined

@@ -20,7 +20,7 @@ type Parsed<Name extends CommandName> = { readonly kind: Name } & ReturnType<(ty
 /** A command's name as `kind`, with what its `parse` has returned. */
 export type Invocation = { [Name in CommandName]: Parsed<Name> }[CommandName] & { readonly access?: Access }
 
-/** The command line is invalid: show the problems and exit. */
+/** The command line is invalid: show the errors and exit. */
 export interface UsageError {
   readonly kind: 'usage-error'
   readonly problems: readonly ConfigProblem[]
@@ -43,7 +43,7 @@ export function parseCommandLine(argv: readonly string[], env: Environment): Com
   return line.kind === 'usage-error' ? { ...line, problems: line.problems.map((each) => unquoted(each, argv)) } : line
 }
 
-/** A problem is named after the argument that has it. If that could be a secret, its position is named instead. */
+/** An error names the offending argument. If the argument could be a secret, this substitutes its position. */
 function unquoted(found: ConfigProblem, argv: readonly string[]): ConfigProblem {
   const { source } = found
   const index = argv.findIndex((arg) => arg === source || arg.startsWith(`${source}=`))
@@ -113,7 +113,7 @@ function splitLine(
   return { given, words, afterDashes, spellings, problems }
 }
 
-/** Stands for the value of a flag that has got none. No argument can contain it. */
+/** The sentinel for a flag without a value. No argument can contain NUL. */
 const MISSING = '\0'
 const SHORT_FLAGS: ReadonlyMap<string, string> = new Map([
   ['-h', '--help'],

@@ -6,7 +6,7 @@ import type { Arguments, Environment } from './arguments.js'
 import type { Flag, Flags } from './flag.js'
 import type { Options } from '../start/options.js'
 
-/** What the help, the completion and the parser know of a command. */
+/** The command metadata for help, shell completion and parsing. */
 export interface CommandInfo {
   /** How the command is written, after `gokeydb`. */
   readonly usage: string
@@ -14,7 +14,7 @@ export interface CommandInfo {
   readonly summary: string
   /** What `--help` prints above the flags. It wraps lines after 100 columns. */
   readonly details?: string
-  /** All but `--help` and `--version`. A command with `url` talks to nodes, and presents a token to them. */
+  /** All flags but `--help` and `--version`. A command with `url` talks to nodes, and presents a token to them. */
   readonly flags: Flags
   /** What `--help` prints below the flags. */
   readonly notes?: string
@@ -24,7 +24,10 @@ export interface CommandInfo {
   readonly completes?: 'file' | 'command'
   /** The exit code for bad usage, if it is not 2. */
   readonly usageExitCode?: number
-  /** `data`: keys and values, so `-v` or `-h` may be meant as one. `unparsed`: they belong to another program. */
+  /**
+   * `data`: the arguments are keys and values, so `-v` or `-h` may be meant as one. `unparsed`: they belong to another
+   * program.
+   */
   readonly arguments?: 'data' | 'unparsed'
 }
 
@@ -34,7 +37,7 @@ export type CommandTable = Readonly<Record<string, CommandInfo>>
 /** One command of `gokeydb`. */
 export interface Command<Parsed, FlagName extends string = string> extends CommandInfo {
   readonly flags: Flags<FlagName>
-  /** Has no effects. What it returns is not used if it has called `args.refuse`. */
+  /** Has no side effects. The result is ignored if `args.refuse` was called. */
   parse(args: Arguments<FlagName>): Parsed
   /**
    * @returns the text for stdout, which means exit code 0, or else the exit code
@@ -43,7 +46,7 @@ export interface Command<Parsed, FlagName extends string = string> extends Comma
   run(parsed: Parsed, context: Context): Promise<string | number> | string
 }
 
-/** Infers the types, so that `parse` can ask only for the command's own flags, and `run` gets what it returns. */
+/** Infers the types, so that `parse` can read only the command's own flags, and `run` gets what it returns. */
 export const defineCommand = <Parsed extends object, FlagName extends string>(
   command: Command<Parsed, FlagName>
 ): Command<Parsed> => command
@@ -66,14 +69,14 @@ export const allFlags = (commands: CommandTable): ReadonlyMap<string, Flag> =>
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT = 'start'
 
-/** What the commands need of the adapters, which only `src/program` may create. */
+/** The adapters that commands need, which only `src/program` may create. */
 export interface Host extends LocalHost {
   readonly version: string
   /** The file that Node.js runs, `dist/src/main.js`. */
   readonly main: string
   readonly stdio: Stdio
   readonly env: Environment
-  /** Starts a node in this process, which then goes on running. @returns the exit code */
+  /** Starts a node in this process, which then keeps running. @returns the exit code */
   readonly runNode: (options: Options) => Promise<number>
   readonly machine: (present: Machine['present']) => Promise<Machine>
 }

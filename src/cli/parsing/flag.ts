@@ -8,7 +8,7 @@ export interface Flag {
    */
   readonly value?: string
   /**
-   * Whether the value may be empty. For other flags that is refused, because it is usually an unset variable of a
+   * Whether the value may be empty. For other flags that is rejected, because it is usually an unset variable of a
    * script.
    */
   readonly mayBeEmpty?: true

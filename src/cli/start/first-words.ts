@@ -9,7 +9,7 @@ export interface Started {
    * variables.
    */
   readonly joins: boolean
-  /** How many nodes it was told to expect, if any. */
+  /** The number of nodes in `--expect`, if given. */
   readonly expectedCount?: number | undefined
 }
 

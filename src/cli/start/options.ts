@@ -172,7 +172,7 @@ export const START_FLAGS = {
 export const START_EXIT_TEXT =
   'Exit codes: 0 stopped, 1 failed while running, 2 bad usage or configuration (nothing was started or created).'
 
-/** `START_FLAGS` without some. */
+/** `START_FLAGS` without the named flags. */
 export const startFlagsWithout = (...names: ReadonlyArray<keyof typeof START_FLAGS>): Flags =>
   Object.fromEntries(Object.entries(START_FLAGS).filter(([name]) => !names.some((each) => each === name)))
 

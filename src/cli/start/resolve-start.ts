@@ -63,7 +63,7 @@ export const SINGLE_NODE_KEYS: readonly string[] = [
 ]
 
 /**
- * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together. Creates no
+ * Merges flags, environment, file and defaults into the settings of one node. Reports all errors together. Creates no
  * files or directories.
  */
 export function resolveStart(options: Options, readFile: ReadFile): StartResult {
@@ -85,7 +85,7 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
       'storage.copies',
       'needs a cluster to join, because a member without copies never founds one: add --join or --mdns'
     )
-  // It only dials, and has nothing to hand over.
+  // A member without replicas only dials out, and has no data to move when it stops.
   return { ...result, settings: { ...settings, listen: [], announce: [], leave: false } }
 }
 
@@ -107,9 +107,9 @@ function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
   const result = resolveOwn({ ...options, environment: [...options.environment, ...defaults] }, readFile)
   if (!result.ok) return result
   const { settings } = result
-  // A node that is told any secret follows that alone, so that the secret can be changed. With only a fallback, the
-  // secret is being removed (`docs/how-to/the-secret.md`). The stored invite then loses it, and stays without it even
-  // if the command line repeats the invite.
+  // A configured secret overrides the invite's, so that the secret can be changed. With only a fallback, the secret is
+  // being removed (`docs/how-to/secret-rotation.md`). The stored invite then loses it, and stays without it even if the
+  // command line repeats the invite.
   const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
   const isRemoved = settings.secret === undefined && settings.fallback !== undefined
   const kept = isRemoved
@@ -237,12 +237,12 @@ function withFile(
   return parsed.ok && known !== undefined ? nodeSettings(parsed.config, known, overrides) : undefined
 }
 
-/** Returns the text of a configuration file. If the file cannot be read, reports the problem and returns undefined. */
+/** Returns the text of a configuration file. If the file cannot be read, reports the error and returns undefined. */
 export function readConfigFile(file: string, readFile: ReadFile, report: Report): string | undefined {
   try {
     return readFile(file)
   } catch (problem) {
-    // Which may hold the secret.
+    // The value is not quoted, because the file's content may include the secret.
     if (/\n|: /.test(file)) report(originOf('--config'), 'must be the path of the file, not its content')
     else
       report(

@@ -14,7 +14,7 @@ export interface ListeningNode {
   readonly name: string
   readonly http: string
   readonly multiaddrs: readonly string[]
-  /** Whether `/readyz` would answer 200 now. */
+  /** Whether `/readyz` would return 200 now. */
   isReady(): boolean
 }
 

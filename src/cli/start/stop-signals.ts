@@ -12,7 +12,7 @@ const STOP_MS_MAX = 10_000
  */
 export const DECISION_MS_MAX = 4000
 /**
- * How long a leaving node gets to hand over its data, in ms: enough for 36 GB at 20 MB/s. After that the node stops
+ * How long a leaving node gets to transfer its data, in ms: enough for 36 GB at 20 MB/s. After that the node stops
  * without having left, and stays a member.
  */
 export const LEAVE_MS_MAX = 30 * 60_000
@@ -27,9 +27,9 @@ export type StopSignal = (typeof STOP_SIGNALS)[number]
 /** What `StopSignals` needs from the node. */
 export interface StoppableNode {
   /**
-   * Asks the cluster to let this node leave; the request lapses when this process ends. `decided` is called with the
-   * reason if the cluster refuses, and with undefined if it agrees. If the cluster agrees, `StopSignals.departed` must
-   * be called once the node no longer holds any data.
+   * Requests that this node leave the cluster; the request expires when this process ends. `decided` is called with the
+   * reason if the cluster rejects the request, and with undefined if it agrees. If the cluster agrees,
+   * `StopSignals.departed` must be called once the node no longer holds any data.
    */
   leave(decided: (failure: KvErrorDetail | undefined) => void): void
   /**
@@ -79,7 +79,7 @@ export class StopSignals {
   readonly #options: StopOptions
   readonly #io: StopIo
   #isSignalled = false
-  /** Why the node stops. It is undefined until something asks the node to stop. */
+  /** Why the node stops. Undefined until a stop is requested. */
   #reason: string | undefined
   /**
    * The node keeps serving until load balancers have noticed that it is stopping, and then stops. It no longer tries to
@@ -211,7 +211,7 @@ export class StopSignals {
   }
 
   /**
-   * Stops the node without leaving. The request to leave need not be cancelled, because it lapses when the process
+   * Stops the node without leaving. The request to leave need not be cancelled, because it expires when the process
    * ends.
    */
   #stayMember(reason: string): void {

@@ -9,7 +9,7 @@ import { isPlan, isUnderWay } from '../output/plan.js'
 import { messageOf } from '../output/text.js'
 import type { Picture } from './frame.js'
 
-/** A node sends something every second. After this many ms without, it is frozen or cut off. */
+/** A node sends data every second. After this many ms without any, it counts as frozen or isolated. */
 const SILENCE_MS_MAX = 4000
 const FIGURES_EVERY_MS = 1000
 /** The pause in ms before the next node is tried. */
@@ -25,7 +25,7 @@ const isActivity = (body: unknown): body is Json<Activity> =>
 const problemIn = ({ status, body }: NodeAnswer, node: NodeClient): Error =>
   refusalOf(body) ?? node.unexpectedAnswer(status)
 
-/** Keeps a picture of the cluster up to date, through any member that answers. */
+/** Keeps the state of `gokeydb top` up to date, through any member that responds. */
 export class Follower {
   picture: Picture
   readonly #firstUrl: string
@@ -40,7 +40,7 @@ export class Follower {
     this.picture = { url, overview: undefined, activity: 'not asked yet', plan: undefined, trouble: undefined }
   }
 
-  /** Takes one picture. @throws {Error} if the node does not answer, or refuses */
+  /** Fetches the state once. @throws {Error} if the node does not respond, or rejects the request */
   async look(): Promise<void> {
     const answer = await this.#node.ask('/v1/overview')
     if (answer.status !== 200 || !isOverview(answer.body)) throw problemIn(answer, this.#node)
@@ -72,8 +72,8 @@ export class Follower {
   }
 
   /**
-   * @returns why the stream has ended. Undefined if only its credential has: a signature lasts a minute, and the next
-   * request has a new one
+   * @returns why the stream has ended. Undefined if only its credential has expired: a signature lasts a minute, and
+   * the next request has a new one
    */
   async #readEvents(): Promise<string | undefined> {
     const node = this.#node

@@ -4,14 +4,14 @@ import { progressOf, waitOf } from '../output/plan.js'
 import type { Plan } from '../output/plan.js'
 import { alignedText, barText, COLUMNS_MAX, countText, wrappedLines } from '../output/text.js'
 
-/** What `gokeydb top` knows. */
+/** The state that `gokeydb top` displays. */
 export interface Picture {
   readonly url: string
   readonly overview: Json<Overview> | undefined
-  /** A text says why there are no figures. */
+  /** The activity metrics, or a message that says why there are none. */
   readonly activity: Json<Activity> | string
   readonly plan: Plan | undefined
-  /** Why the picture is out of date. Undefined while the node answers. */
+  /** Why the state is stale. Undefined while the node responds. */
   readonly trouble: string | undefined
 }
 
@@ -51,7 +51,9 @@ function cut(text: string, columns: number): string {
   return characters.length <= columns ? text : `${characters.slice(0, Math.max(0, columns - 1)).join('')}…`
 }
 
-/** The header stays whole. The other sections get a row each in turn, so that 50 nodes leave room for the keys. */
+/**
+ * The header is never truncated. The other sections get a row each in turn, so that 50 nodes leave room for the keys.
+ */
 function fitted([first = [], ...sections]: readonly Section[], rows: number): Line[] {
   let left = rows - first.length
   // A section needs an empty line, and a heading with at least one row to be worth showing.
@@ -151,7 +153,7 @@ function table(
     })
 }
 
-/** Members in trouble come first, so that they are seen on a small screen. */
+/** Unhealthy members come first, so that they are seen on a small screen. */
 function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined): Section {
   const sorted = [...members].sort(
     (a, b) =>

@@ -11,7 +11,7 @@ const QUIT_KEYS = ['q', 'Q', '\u0003', '\u0004']
 const SUSPEND_KEY = '\u001a'
 const END_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const
 
-/** The terminal, for as long as a command has all of it. It is restored however the process ends, short of SIGKILL. */
+/** The terminal in full-screen mode. It is restored however the process ends, short of SIGKILL. */
 export class Screen {
   readonly #frame: (size: Size) => readonly Line[]
   readonly #quit: () => void

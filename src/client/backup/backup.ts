@@ -28,13 +28,13 @@ import { BackupWriter } from './writer.js'
 import type { Sink } from './writer.js'
 
 export interface BackupRequest {
-  /** A path, or where the bytes go. */
+  /** The destination: a path or a sink. */
   readonly to: string | Sink
   /** The backups on top of which an incremental one is made, as for a restore. Empty for a full backup. */
   readonly bases: readonly string[]
-  /** Whether the whole partitions of an interrupted backup to the same path are kept. */
+  /** Whether the completed partitions of an interrupted backup to the same path are kept. */
   readonly resume: boolean
-  /** Whether the backup goes on without the keys whose values the cluster has lost. By default it fails. */
+  /** Whether the backup skips the keys whose values the cluster has lost. By default it fails. */
   readonly skipLost?: boolean
 }
 
@@ -80,7 +80,7 @@ export const halfRestored = (): BackupError =>
   )
 
 /**
- * Takes a backup. If it fails, what was written has no end, so no check accepts it, and an older file at the path is
+ * Takes a backup. If it fails, the output lacks its end block and fails verification, and an older file at the path is
  * untouched.
  */
 export async function backUp(
@@ -127,7 +127,7 @@ async function toFile(job: Job, files: Files, path: string, resume: boolean): Pr
   try {
     const writer = new BackupWriter(file)
     if (old !== undefined && kept !== undefined) await writer.copy(old, kept.mark)
-    await old?.close() // frees its space
+    await old?.close() // frees the old file's disk space
     result = await write(job, writer, kept ?? NOTHING)
     await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
     await publish(file, target)
@@ -142,14 +142,14 @@ async function toFile(job: Job, files: Files, path: string, resume: boolean): Pr
 }
 
 /**
- * After the loss of a cluster, the nightly job or a mistyped `restore` would replace its last backup with one of the
- * new, empty cluster.
+ * Guards against overwriting another cluster's backup. After the loss of a cluster, the nightly job or a mistyped
+ * `restore` would replace its last backup with one of the new, empty cluster.
  */
 async function refuseForeign({ header }: Job, files: Files, path: string): Promise<void> {
   const file = await files.existing(path)
   if (file === undefined) return
   const old = await new BackupReader({ name: path, file }).readHeader().catch((error: unknown) => {
-    if (!(error instanceof BackupError)) throw error // otherwise it is no backup
+    if (!(error instanceof BackupError)) throw error // otherwise the file is not a backup
   })
   await file.close()
   if (old === undefined || old.clusterId === header.clusterId) return
@@ -158,7 +158,7 @@ async function refuseForeign({ header }: Job, files: Files, path: string): Promi
   )
 }
 
-/** The whole sections of an interrupted backup. Undefined if it has none, or an older format. */
+/** The complete sections of an interrupted backup. Undefined if it has none, or an older format. */
 async function findKept(
   { header, observer }: Job,
   file: FileHandle,

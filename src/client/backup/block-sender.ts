@@ -1,4 +1,4 @@
-/** `POST /v1/blocks`, repeated until each block has its result (`DESIGN.md`, "Writing blocks"). */
+/** `POST /v1/blocks`, retried until each block has its result (`DESIGN.md`, "Writing blocks"). */
 import { randomUUID } from 'node:crypto'
 import {
   BLOCK_DEADLINE_MS_MAX,
@@ -19,8 +19,8 @@ import type { BlockOutcome } from './rejected-blocks.js'
 /** How far a deadline is ahead, in ms. The rest of `BLOCK_DEADLINE_MS_MAX` allows for errors in the time. */
 const DEADLINE_MS = 2 * 60_000
 /**
- * A slot's record is kept for twice `BLOCK_DEADLINE_MS_MAX`. So it outlives the deadline of the block that wrote it by
- * at least this many ms.
+ * An idempotency slot's record is kept for twice `BLOCK_DEADLINE_MS_MAX`. So it outlives the deadline of the block that
+ * wrote it by at least this many ms.
  */
 const RECORD_BEYOND_DEADLINE_MS = BLOCK_DEADLINE_MS_MAX
 const ROUNDS_PER_BLOCK_MAX = 8
@@ -47,7 +47,7 @@ type Result = BlockCounts | BlockRejection
 
 interface Open extends Unsent, Omit<SentBlock, 'keys'> {
   deadlineMs: number
-  /** Whether a copy with this deadline may have been applied. */
+  /** Whether an attempt with this deadline may have been applied. */
   isInDoubt: boolean
 }
 
@@ -60,13 +60,13 @@ function resultsIn(body: Uint8Array, count: number): { timeMs: number; blocks: r
 
 const notOurs = (): BackupError => new BackupError('the answer is not that of a GoKeyDB node; check the address')
 
-/** One session of slots. */
+/** Sends blocks and retries them, deduplicated by the idempotency slots of one session. */
 export class BlockSender {
   readonly #cluster: Cluster
   readonly #mode: SentBlock['mode']
   readonly #signal: AbortSignal
   readonly #session = randomUUID()
-  /** For each bucket, the slots whose blocks have no result yet. */
+  /** For each bucket, the idempotency slots whose blocks have no result yet. */
   readonly #busySlots = new Map<number, Set<number>>()
   #sequence = 0
   /** The cluster's time minus `nowMs`. */
@@ -78,12 +78,12 @@ export class BlockSender {
     this.#signal = signal
   }
 
-  /** The cluster's time, in ms since 1970. Needs `begin`. */
+  /** The cluster's time, as Unix time in ms. Call `begin` first. */
   get timeMs(): number {
     return Math.round(nowMs() + (this.#offsetMs ?? 0))
   }
 
-  /** Asks for the time, unless it is known. */
+  /** Fetches the cluster's time, unless it is known. */
   async begin(): Promise<void> {
     if (this.#offsetMs === undefined) await this.#post([])
   }
@@ -120,7 +120,7 @@ export class BlockSender {
     })
   }
 
-  /** Repeats blocks until each has a result. @returns as `send` does */
+  /** Retries blocks until each has a result. @returns as `send` does */
   async #deliver(blocks: readonly Open[], onResult: (block: Open, result: Result) => void): Promise<boolean> {
     let open = blocks
     // Each round gets a result or a new deadline for at least one block, or fails after the cluster's timeout.
@@ -161,7 +161,7 @@ export class BlockSender {
         headers: { 'content-type': 'application/octet-stream' },
         body: encodeSentBlocks(blocks),
         effect: blocks.length === 0 ? 'read' : 'repeatable',
-        // A node that is cut off from the others fails every block. Then the next node is asked.
+        // An isolated node fails every block. Reporting that as an error causes a failover.
         failureIn: ({ body }) => {
           const errors = resultsIn(body, blocks.length).blocks.map(errorIn)
           if (errors.includes(undefined)) return undefined
@@ -177,7 +177,7 @@ export class BlockSender {
   }
 }
 
-/** Undefined if the block has to be sent again, for which this prepares it. */
+/** Returns the block's result, or else prepares the block for a retry and returns undefined. */
 function readResult(block: Open, result: JsonObject): Result | undefined {
   const error = errorIn(result)
   if (error !== undefined) {
@@ -193,8 +193,8 @@ function readResult(block: Open, result: JsonObject): Result | undefined {
     if (counts === undefined) throw notOurs()
     return counts
   }
-  // No copy with the old deadline can be applied from now on. One that was applied before would have been found, unless
-  // its record has expired.
+  // No attempt with the old deadline can be applied from now on. One that was applied before would have been found,
+  // unless its record has expired.
   if (block.isInDoubt && lateAtMs >= block.deadlineMs + RECORD_BEYOND_DEADLINE_MS)
     throw new GoKeyDbError(
       `some keys of bucket ${block.bucket} may or may not have been written: their answer was lost, and the cluster no longer remembers it`,

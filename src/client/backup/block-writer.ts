@@ -24,31 +24,31 @@ import type { BlockOutcome } from './rejected-blocks.js'
 
 const MIB = 1024 * 1024
 /**
- * Sending begins when so many bytes of keys are gathered, and `add` waits at the maximum. More would make larger
- * blocks, of which each costs the cluster about as much as a transaction.
+ * Sending begins when `min` bytes of keys are buffered, and `add` waits at the maximum. More would make larger blocks,
+ * of which each costs the cluster about as much as a transaction.
  */
 const GATHERED_BYTES = { min: 6 * MIB, max: 12 * MIB } as const
 /** The keys of a slow source are sent if no request has begun for this many ms. */
 const IDLE_MS_MAX = 2000
-/** A request ends with the block that reaches one of these. So it stays below `BLOCKS_BODY_BYTES_MAX`. */
+/** A request ends with the block that reaches one of these limits. So it stays below `BLOCKS_BODY_BYTES_MAX`. */
 const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
 /** Enough to keep the nodes busy while some requests wait for disks. More would only wait at the masters. */
 const RUNNING_COUNT_MAX = 6
 /**
- * The load is the number of full requests that may be under way. A lower one first makes the requests smaller, down to
+ * The load is the number of full requests that may be in flight. A lower one first makes the requests smaller, down to
  * `min` of their size, and then fewer.
  */
 const LOAD = { min: 1 / 8, first: 1.5 } as const
-/** A slower request halves the load, long before requests miss the 5 s that a node gets, and have to be repeated. */
+/** A slower request halves the load, long before requests miss the 5 s that a node gets, and have to be retried. */
 const SLOW_MS_MIN = 1500
-/** A master builds the collections of a block without a pause. */
+/** Block limits. A master builds all collections of a block without yielding. */
 const BLOCK_MAX = {
   strings: { keyCount: BLOCK_KEY_COUNT_MAX, sizeBytes: BLOCK_SIZE_BYTES_MAX },
   collections: { keyCount: 256, sizeBytes: 64 * 1024 }
 } as const
 const NO_BYTES = Buffer.alloc(0)
 
-/** Whether it is a string, or a collection with a single part. */
+/** Whether the key is a string, or a collection with a single part. */
 const isWhole = ({ part }: NewKey): boolean => part === undefined || (part.number === 0 && part.isLast)
 const hasCollections = (keys: Buffer): boolean => countKeys(keys, ({ part }) => part !== undefined) > 0
 
@@ -56,8 +56,8 @@ const hasCollections = (keys: Buffer): boolean => countKeys(keys, ({ part }) => 
 export type NewKey = Omit<SavedKey, 'bucket'>
 
 /**
- * What has become of the keys so far. After `end`, the four add up to all added keys, except for deletions that found
- * nothing, and rejected keys.
+ * Key counts by outcome. After `end`, the four add up to all added keys, except for deletions that found nothing, and
+ * rejected keys.
  */
 export interface BlockTotals {
   readonly writtenCount: number
@@ -92,12 +92,15 @@ interface Gathered {
   unfinished?: { readonly discard: Unsent; rejection?: string } | undefined
 }
 
-/** Where a gathered key is, from `start` to `end`. */
+/** The position of a key in its bucket's buffer, from `start` to `end`. */
 interface Place extends Pick<SavedKeyCursor, 'database' | 'keyAt' | 'valueAt' | 'end' | 'isDeleted' | 'expiresAtMs'> {
   readonly start: number
 }
 
-/** One caller at a time: wait for each call before the next. Only `abort` may be called at any time. */
+/**
+ * Buffers keys by bucket, and writes them as blocks. Not for concurrent use: wait for each call before the next. Only
+ * `abort` may be called at any time.
+ */
 export class BlockWriter {
   readonly #replaces: boolean
   readonly #onRejected: NonNullable<BlockWriterOptions['onRejected']>
@@ -109,16 +112,18 @@ export class BlockWriter {
     openCount: 0
   }))
   #gatheredBytes = 0
-  /** Buckets take turns, so that each has gathered as much as possible, and a request goes to few partitions. */
+  /**
+   * Buckets are flushed round-robin, so that each buffers as much as possible, and a request goes to few partitions.
+   */
   #nextBucket = 0
-  /** How many further turns are taken however little is gathered. */
+  /** How many more buckets are flushed regardless of how little is buffered. */
   #dueCount = 0
   #idleTimer: NodeJS.Timeout | undefined
   readonly #unsent: Array<Unsent & { readonly keyCount: number }> = []
   #runningCount = 0
   #load: number = LOAD.first
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
-  /** Never a `GoKeyDbError`, which a walk would take for a lost export, and begin again although the time is over. */
+  /** Never a `GoKeyDbError`, which `walk` would take for a lost export, and retry after the timeout. */
   #failure: BackupError | undefined
   #wake = (): void => {}
 
@@ -171,7 +176,8 @@ export class BlockWriter {
   }
 
   /**
-   * Each is the only open block of its bucket. So the parts of a collection are applied in order, and have one slot.
+   * Each part is the only pending block of its bucket. So the parts of a collection are applied in order, and share an
+   * idempotency slot.
    */
   async #addPart(saved: SavedKey): Promise<void> {
     const gathered = this.#buckets[saved.bucket] as Gathered
@@ -202,7 +208,7 @@ export class BlockWriter {
   }
 
   /**
-   * Sends what is left. When this resolves, all keys are durable, and no copy of a block can take effect any more.
+   * Sends what is left. When this resolves, all keys are durable, and no duplicate of a block can take effect any more.
    * @throws {BackupError}
    */
   async end(): Promise<BlockTotals> {
@@ -213,7 +219,7 @@ export class BlockWriter {
     return this.totals
   }
 
-  /** Drops what was not sent, and gives up the requests in flight, which may take effect for some minutes more. */
+  /** Drops what was not sent, and aborts the requests in flight, which may take effect for some minutes more. */
   async abort(): Promise<void> {
     this.#fail(new Error('the writing was given up'))
   }
@@ -252,7 +258,7 @@ export class BlockWriter {
     this.#gatheredBytes += addedBytes
   }
 
-  /** Begins as many requests as it may. */
+  /** Starts as many requests as the load limit allows. */
   #pump(): void {
     try {
       while (this.#failure === undefined && this.#runningCount < Math.round(this.#load / this.#requestShare)) {
@@ -307,7 +313,7 @@ export class BlockWriter {
     this.#cut(this.#sorted(bytes.subarray(0, sizeBytes)))
   }
 
-  /** Of equal keys one stays. The others are counted as the cluster would have counted them. */
+  /** Sorts and deduplicates keys. Dropped duplicates are counted as the cluster would count them. */
   #sorted(bytes: Buffer): Buffer {
     const places: Place[] = []
     for (let at = new SavedKeyCursor(bytes), start = 0; at.next(); start = at.end) {
@@ -373,7 +379,7 @@ export class BlockWriter {
     const [beganMs, load] = [nowMs(), this.#load]
     try {
       const wasSmooth = await this.#sender.send(request, (bucket, outcome) => this.#applied(bucket, outcome))
-      // Requests that are slow together halve the load once.
+      // Concurrent slow requests halve the load only once.
       this.#load =
         wasSmooth && nowMs() < beganMs + SLOW_MS_MIN
           ? Math.min(RUNNING_COUNT_MAX, this.#load + this.#requestShare / 2)

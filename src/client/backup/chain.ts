@@ -27,7 +27,7 @@ export interface Backup extends OpenFile {
 
 export type Chain = readonly Backup[]
 
-/** Reads a whole file. @throws {BackupError} */
+/** Reads and verifies a file to its end. @throws {BackupError} */
 export async function checkFile(input: OpenFile, observer: Observer): Promise<Backup> {
   const reader = new BackupReader(input)
   const { size } = await input.file.stat()
@@ -76,7 +76,8 @@ async function completeChain(files: Files, given: Chain, observer: Observer): Pr
 /**
  * Checks files as a restore would. Unlike there, they may belong to several chains and come in any order, as a shell's
  * `*` gives them.
- * @param intact called for each file that is whole by itself @throws {BackupError} at the first that cannot be restored
+ * @param intact called for each file that is intact by itself @throws {BackupError} at the first that cannot be
+ * restored
  */
 export async function verify(
   files: Files,
@@ -132,7 +133,7 @@ export function pagesOf(chain: Chain): Pages {
 }
 
 /**
- * The last backup has the hashes of the whole partitions. So this proves that the files add up to what was read from
+ * The last backup has the hashes of the complete partitions. So this proves that the files add up to what was read from
  * the cluster.
  */
 async function checkContents(chain: Chain, observer: Observer): Promise<void> {

@@ -1,7 +1,4 @@
-/**
- * The requests that backups and restores make. All of them can be repeated, so they are tried at one node after the
- * other.
- */
+/** The requests that backups and restores make. All of them are safe to retry, so they fail over between nodes. */
 import { crc32 } from 'node:zlib'
 import { BUCKET_COUNT } from '../../base/index.js'
 import { GoKeyDbError } from '../database/index.js'
@@ -13,7 +10,7 @@ import { BackupError } from './errors.js'
 import { shaped } from './format.js'
 import type { SectionBegin } from './format.js'
 
-/** The key that a cluster has from the first change of a restore until its end. */
+/** The marker key that exists from a restore's first change until its end. */
 export const RESTORE_MARK = { database: 65_535, key: 'gokeydb:restore' } as const
 const MARK_KEY = Buffer.from(RESTORE_MARK.key)
 export const isMark = ({ database, key }: SavedKey): boolean =>
@@ -21,15 +18,15 @@ export const isMark = ({ database, key }: SavedKey): boolean =>
 
 /** A page that does not come within this many ms is not waited for: a new export at another replica is quicker. */
 const PAGE_TIMEOUT_MS = 15_000
-/** An export that is not released ends by itself, so this is not worth a long wait. */
+/** The timeout is short, because an export that is not released expires anyway. */
 const RELEASE_TIMEOUT_MS = 3000
-/** A partition that is ahead of the asked node by fewer ms than this shows only that no two clocks agree. */
+/** A partition that is ahead of the queried node by fewer ms than this shows only ordinary clock skew. */
 const AHEAD_MS_MIN = 5000
 
 export type Cluster = Pick<Nodes, 'ask'>
 
 /**
- * An export that a replica holds: the answer to `POST /v1/exports`, but with the time of the members' clocks as
+ * An export that a replica holds: the response to `POST /v1/exports`, but with the time of the members' clocks as
  * `timeMs`.
  */
 export interface HeldExport extends SectionBegin {
@@ -38,7 +35,7 @@ export interface HeldExport extends SectionBegin {
   readonly keys: number
   /** By how much the partition's own time is ahead of `timeMs`. 0 unless the clocks were set back. */
   readonly aheadMs: number
-  /** See `Request.lane`. The asked node holds the export itself if it has a replica. */
+  /** See `Request.lane`. The queried node holds the export itself if it has a replica. */
   readonly lane: number
 }
 
@@ -87,8 +84,8 @@ export async function hold(
 }
 
 /**
- * The keys with the times at which they end by the clocks. A partition that is ahead goes on at half speed until the
- * clocks have caught up.
+ * Converts the keys' expiries from the partition's logged time to wall-clock time. Logged time that is ahead runs at
+ * half speed until the clocks catch up.
  */
 function byTheClocks(page: Buffer, { timeMs, aheadMs }: HeldExport): Buffer {
   if (aheadMs === 0) return page
@@ -135,12 +132,12 @@ export async function readPage(
   return { keys: byTheClocks(Buffer.from(body.buffer, body.byteOffset, body.length), exported), cursor: next }
 }
 
-/** What a cluster has. Each partition answers for a moment of its own. */
+/** A summary of a cluster's contents. Each partition is read at a different moment. */
 export interface Survey {
   readonly clusterId: string
-  /** The cluster's time, in ms since 1970. */
+  /** The cluster's time, as Unix time in ms. */
   readonly timeMs: number
-  /** Keys that have just ended may still be counted. */
+  /** Keys that have just expired may still be counted. */
   readonly keyCount: number
   /** The text of `RESTORE_MARK`, if a restore is running or was interrupted. */
   readonly unfinishedRestore: string | undefined

@@ -1,5 +1,5 @@
 /**
- * The layout of a backup file (`docs/how-to/backup.md`, "The file"). A change needs a new `FORMAT_VERSION`, and old
+ * The layout of a backup file (`docs/how-to/backup.md`, "File format"). A change needs a new `FORMAT_VERSION`, and old
  * files must stay readable.
  */
 import { createHash } from 'node:crypto'
@@ -23,7 +23,7 @@ export interface Header {
   /** Random. It makes all checksums of the file differ from those of any other. */
   readonly id: string
   readonly clusterId: string
-  /** When the backup began, by the cluster's clock, in ms since 1970. */
+  /** When the backup began, by the cluster's clock, as Unix time in ms. */
   readonly timeMs: number
   /**
    * Only in an incremental backup: the backup before it, by its last checksum in hex, and by the name that its file
@@ -68,7 +68,7 @@ export function headOf(type: number, sizeBytes: number): Buffer {
 }
 
 /**
- * Undefined unless the value is an object with these whole numbers and texts. Other fields are allowed, for later
+ * Undefined unless the value is an object with these integer and string fields. Other fields are allowed, for later
  * versions.
  */
 export function shaped<Shape>(

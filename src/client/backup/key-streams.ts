@@ -9,12 +9,12 @@ import { isLost, isSameKey } from './lost-keys.js'
 
 export type Keys = AsyncIterable<readonly SavedKey[]>
 
-/** Gets a key from one of two streams or from both, and returns what the joined stream has in its place. */
+/** Gets a key from one of two streams or from both, and returns what the merged stream has in its place. */
 export type Choice = (left: SavedKey | undefined, right: SavedKey | undefined) => SavedKey | undefined
 
 /**
- * Joins two batches until one is used up, since its stream may go on with a smaller key than the other's next. An empty
- * batch is the end of its stream.
+ * Merges two batches until one is used up, since its stream may continue with a smaller key than the other's next. An
+ * empty batch is the end of its stream.
  */
 export function merge(
   lefts: readonly SavedKey[],
@@ -62,8 +62,9 @@ export const hasSameValue = (one: SavedKey, other: SavedKey): boolean =>
   Buffer.compare(one.value, other.value) === 0
 
 /**
- * What turns `before` into `now`. It compares contents, because revisions do not show a changed expiry, and are used
- * again after a recovery. A key whose value is lost now stays as it was, because that may be the last copy.
+ * Yields the changes that turn `before` into `now`. It compares contents, because revisions do not show a changed
+ * expiry, and are used again after a recovery. A key whose value is lost now stays as it was, because that may be the
+ * last copy.
  * @param tap gets, in batches, all keys that `before` and the changes add up to
  */
 export async function* changesBetween(
@@ -75,7 +76,7 @@ export async function* changesBetween(
   let lost: SavedKey | undefined
   const all = join(before, now, (old, present) => {
     if (present !== undefined && isLost(present)) lost = present
-    if (lost !== undefined && isSameKey(lost, (present ?? old) as SavedKey)) return old // all its parts
+    if (lost !== undefined && isSameKey(lost, (present ?? old) as SavedKey)) return old // keeps all parts of the lost key
     if (present === undefined) return old && { ...old, value: undefined, expiresAtMs: undefined }
     if (old === undefined || old.expiresAtMs !== present.expiresAtMs || !hasSameValue(old, present))
       changes.push(present)
@@ -92,7 +93,7 @@ export async function* changesBetween(
 /** The keys of a full backup after the changes of incremental ones, oldest first. */
 export function withChanges(full: Keys, changes: readonly Keys[]): Keys {
   if (changes.length === 0) return full
-  // The changes are joined first, so that the keys of the full backup are compared only once.
+  // The changes are merged first, so that the keys of the full backup are compared only once.
   const all = changes.reduce((older, newer) => join(older, newer, (old, next) => next ?? old))
   return join(full, all, (old, change) =>
     change === undefined ? old : change.value === undefined ? undefined : change
@@ -110,7 +111,7 @@ export class Tally {
     this.#hash.update(page)
   }
 
-  /** Ends the tally. */
+  /** Finalises the hash. */
   sha256(): string {
     return this.#hash.digest('hex')
   }

@@ -6,14 +6,14 @@ export const LOST_NAMED_MAX = 10_000
 
 export type KeyName = Pick<SavedKey, 'database' | 'key'>
 
-/** For messages. */
+/** Formats a key and its database for messages. */
 export const keyName = ({ key, database }: KeyName): string =>
   `${isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`} of database ${database}`
 
 export const isSameKey = (one: KeyName, other: KeyName): boolean =>
   one.database === other.database && Buffer.compare(one.key, other.key) === 0
 
-/** In a page of an export, a key has no value if no replica has a good copy of it. Nothing follows a lost part. */
+/** In a page of an export, a key has no value if no replica has an intact copy of it. Nothing follows a lost part. */
 export const isLost = ({ value }: SavedKey): boolean => value === undefined
 
 /** The keys whose values the cluster had lost when a backup was taken. */

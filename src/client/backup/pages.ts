@@ -13,7 +13,7 @@ import type { SavedKey } from '../../../protocols/kv/index.js'
 import { merge } from './key-streams.js'
 import type { Choice, Keys } from './key-streams.js'
 
-/** A page has whole keys, and may be empty. */
+/** A page never ends inside a key's record, and may be empty. */
 export type Pages = AsyncIterable<Buffer>
 
 const NO_KEYS = Buffer.alloc(0)

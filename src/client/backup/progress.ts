@@ -1,10 +1,10 @@
-/** How a long piece of work tells what it does. */
+/** Receives the progress of a long-running task. */
 export interface Observer {
   /** @param done and `total` count the unit. `total` may be an estimate, and is Infinity if it is unknown */
   progress(step: string, done: number, total: number, unit: 'keys' | 'elements' | 'bytes'): void
-  /** A sentence about something unusual. */
+  /** Reports something unusual to the user. */
   note(sentence: string): void
 }
 
-/** A time of the cluster, in ms since 1970, for people. */
+/** Formats Unix time in ms as ISO 8601. */
 export const timeText = (ms: number): string => new Date(ms).toISOString()

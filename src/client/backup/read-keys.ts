@@ -41,7 +41,7 @@ export async function readKeys(
       ...(only !== undefined && { first: only, last: only }),
       visit: async (_export, { live }) => {
         // If an export was lost, the next one begins with keys that were taken already.
-        // Parts of two moments do not make a collection, so one that was not finished comes again.
+        // Parts from two snapshots must not be mixed, so an unfinished collection restarts.
         const before = taken && {
           ...taken,
           part: { ...ANY_PART, number: taken.part?.isLast === false ? -1 : Infinity }

@@ -32,7 +32,7 @@ export interface Input {
   readonly file: Pick<FileHandle, 'read'>
 }
 
-/** A place between two blocks: its offset, and the checksum of the block before. */
+/** A position between two blocks: its offset, and the checksum of the block before. */
 export interface Mark {
   readonly sizeBytes: number
   readonly checksum: Buffer
@@ -42,7 +42,7 @@ export const START: Mark = { sizeBytes: PREAMBLE.length, checksum: PREAMBLE }
 
 /** Checks that the keys of a section are in order, and each in its bucket. */
 class KeyCheck {
-  /** With and without the later parts of collections. */
+  /** `count` includes the later parts of collections; `keyCount` does not. */
   count = 0
   keyCount = 0
   readonly #section: SectionBegin
@@ -73,7 +73,7 @@ class KeyCheck {
         ? order === 0 && step === 1 && part?.type === this.#part?.type
         : order > 0 && beginsKey(cursor)
       if (!isDue && !this.#isIncremental) throw new DecodeError('a part of a collection is missing')
-      const due = bucketOf(key, database) // where a restore would put it
+      const due = bucketOf(key, database) // the bucket in which a restore would put the key
       if (due !== bucket) throw new DecodeError(`a key of bucket ${due} is saved in bucket ${bucket}`)
       this.#bucket = bucket
       this.#database = database
@@ -99,7 +99,7 @@ export class BackupReader {
   readonly sections: Section[] = []
   /** The lost keys that were read so far. `pages` does not return them. */
   readonly lost = new LostKeys()
-  /** How many of them are in `sections`. */
+  /** The number of lost keys in `sections`. */
   sectionsLostCount = 0
   lastSectionEnd = START
   /** The version of the file's format, once its header is read. */

@@ -3,7 +3,7 @@ import { decodeElements, encodeElement } from '../../../protocols/kv/index.js'
 import type { BlockCounts, BlockRejection, Element, Part, SavedKey } from '../../../protocols/kv/index.js'
 import { isSameKey } from './lost-keys.js'
 
-/** The slot of the rejected block. All parts of a collection must use the same one. */
+/** The idempotency slot of the rejected block. All parts of a collection must use the same one. */
 export interface BlockSlot {
   write(keys: readonly SavedKey[]): Promise<BlockCounts | BlockRejection>
   /** Deletes the parts of a collection that were written so far. */
@@ -16,7 +16,7 @@ export interface RejectedKey {
   readonly reason: string
 }
 
-/** What has become of the keys of a block. */
+/** The outcome of a block's keys. */
 export interface BlockOutcome extends BlockCounts {
   readonly rejected: readonly RejectedKey[]
 }

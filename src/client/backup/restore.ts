@@ -29,7 +29,7 @@ export interface RestoreRequest {
 export interface RestoreResult {
   readonly chain: Chain
   readonly keyCount: number
-  /** The keys that were left out because their time is over. */
+  /** The number of keys that were skipped because they have expired. */
   readonly endedCount: number
   /** The keys that the cluster has rejected, by `keyName`. They stay as they were. The observer got a note for each. */
   readonly rejected: ReadonlySet<string>
@@ -92,7 +92,7 @@ async function written(
   }
 }
 
-/** Sets the mark, or deletes it. As a block, so that a late copy cannot bring it back. */
+/** Sets or deletes `RESTORE_MARK`. Uses a block, so that a delayed duplicate cannot recreate the key. */
 async function changeMark(cluster: Cluster, text: string | undefined): Promise<void> {
   const [key, value] = [Buffer.from(RESTORE_MARK.key), text === undefined ? undefined : Buffer.from(text)]
   await written(cluster, (writer) => writer.add([{ ...RESTORE_MARK, key, value, expiresAtMs: undefined }]))
@@ -103,8 +103,8 @@ const hasEnded = ({ expiresAtMs = Infinity }: Pick<SavedKey, 'expiresAtMs'>, tim
 
 /**
  * Deletes the keys that `load` will not write, except the mark. Clearing the databases would be quicker. But a frozen
- * node carries a request out when it runs again, perhaps long after the restore has ended, and a clear would then
- * delete the restored keys.
+ * node executes a request when it runs again, perhaps long after the restore has ended, and a clear would then delete
+ * the restored keys.
  */
 async function deleteOthers(
   cluster: Cluster,
@@ -146,8 +146,8 @@ async function deleteOthers(
 }
 
 /**
- * Writes the keys that have not ended by the cluster's time. This machine's clock decides nothing, and a key that ends
- * during the restore is removed by the cluster.
+ * Writes the keys that have not expired by the cluster's time. This machine's clock decides nothing, and a key that
+ * expires during the restore is removed by the cluster.
  */
 async function load(
   cluster: Cluster,
@@ -168,7 +168,7 @@ async function load(
       )
       const { totals } = writer
       doneBytes += page.length
-      // One collection may be most of a backup.
+      // Progress is shown in bytes, because one collection may be most of a backup.
       if (hasParts) observer.progress('restoring', doneBytes, sizeBytes, 'bytes')
       else observer.progress('restoring', totals.writtenCount + totals.expiredCount + endedCount, keyCount, 'keys')
     }
@@ -185,7 +185,7 @@ async function load(
   return { keyCount: writtenCount, endedCount: endedCount + expiredCount, rejected }
 }
 
-/** Reads everything back. That finds what no answer shows: a second restore, or clients that still write. */
+/** Reads everything back. That finds what no response shows: a second restore, or clients that still write. */
 async function compare(
   cluster: Cluster,
   chain: Chain,

@@ -1,4 +1,4 @@
-/** Reads a cluster's exports side by side, and gives out their pages in order (`DESIGN.md`, "Reading side by side"). */
+/** Reads a cluster's exports concurrently, and yields their pages in order (`DESIGN.md`, "Concurrent reads"). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BUCKET_COUNT } from '../../base/index.js'
 import { GoKeyDbError, isTemporary, pauseMs } from '../database/index.js'
@@ -11,23 +11,25 @@ import type { Pages } from './pages.js'
 import type { Observer } from './progress.js'
 
 /**
- * How many exports, stretches of each, and pages of each stretch are read beyond the one in use. Together they limit
+ * How many exports, bucket ranges of each, and pages of each range are read beyond the one in use. Together they limit
  * the requests to 9, of the 16 that a node takes, and the pages in memory to 30.
  */
 const AHEAD = { exports: 2, stretches: 2, pages: 3 } as const
-/** The keys of a stretch if the buckets are even: about the pages that it may read ahead. */
+/** The number of keys per bucket range, if the buckets are even. That is about what its read-ahead holds. */
 const STRETCH_KEY_COUNT = 6000
 /** A node releases an export that is not read within its first 15 s, or for 60 s later on. */
 const RENEW_EVERY_MS = 5000
-/** Database 1 is not in bucket 0, so this page keeps an export without reading the disk. */
+/** Database 1 is not in bucket 0, so this page renews an export without reading the disk. */
 const NO_KEYS = { first: 0, last: 0, database: 1 } as const
-/** How often one partition is begun. More losses than these in a row are not bad luck. */
+/** The maximum number of attempts for one partition. More consecutive failures indicate a persistent fault. */
 const ATTEMPTS_MAX = 8
 
-/** Reads a cluster, partition by partition, beside the keys of a backup. */
+/**
+ * The options and callbacks of `walk`, which reads a cluster partition by partition, alongside the keys of a backup.
+ */
 export interface Walk {
   readonly clusterId: string
-  /** The buckets. Default: all. */
+  /** The range of buckets. Default: all. */
   readonly first?: number
   readonly last?: number
   readonly selection?: KeySelection
@@ -65,7 +67,7 @@ async function* flattened(stretches: AsyncIterable<Pages>): Pages {
   for await (const pages of stretches) yield* pages
 }
 
-/** The exports from one bucket on. It keeps them, however long their reader is busy with files or writes. */
+/** Opens the exports from a given bucket on, and renews them while their reader is busy with files or writes. */
 class OpenExports {
   readonly #cluster: Cluster
   readonly #plan: Walk
@@ -103,7 +105,7 @@ class OpenExports {
     await Promise.all([...this.#held].map((exported) => this.release(exported)))
   }
 
-  /** Each page names the next, so only stretches of different buckets can be read together. */
+  /** Each page holds the cursor of the next, so only different bucket ranges can be read concurrently. */
   async *#stretches(exported: HeldExport, last: number): AsyncGenerator<Pages> {
     const bucketCount = exported.last - exported.first + 1
     const width = Math.ceil(bucketCount * Math.min(1, STRETCH_KEY_COUNT / exported.keys))
@@ -122,7 +124,10 @@ class OpenExports {
   }
 }
 
-/** Asks for buckets, never for partitions, so splits and merges cannot make it leave a key out or read one twice. */
+/**
+ * Visits the cluster's exports in order. Requests name buckets, never partitions, so splits and merges cannot skip a
+ * key or read one twice.
+ */
 export async function walk(
   cluster: Cluster,
   plan: Walk,

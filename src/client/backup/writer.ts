@@ -8,15 +8,15 @@ import { START } from './reader.js'
 import type { Mark } from './reader.js'
 
 /**
- * A block of keys ends with the key that reaches this size. A reader holds one block of each file, and names damage no
- * closer than by its block.
+ * A block of keys ends with the key that reaches this size. A reader holds one block of each file, and locates damage
+ * only to the block.
  */
 const BLOCK_BYTES_TARGET = 256 * 1024
 const COPY_BYTES = 256 * 1024
 
 export type Sink = (bytes: Buffer) => Promise<void>
 
-/** Passes on the first bytes of a file. */
+/** Copies the first `sizeBytes` of a file to the sink. */
 async function pour(file: FileHandle, sizeBytes: number, sink: Sink): Promise<void> {
   for (let at = 0; at < sizeBytes;) {
     const { buffer, bytesRead } = await file.read({
@@ -30,7 +30,7 @@ async function pour(file: FileHandle, sizeBytes: number, sink: Sink): Promise<vo
 }
 
 /**
- * Writes a backup into a file. What was written since the last `commit` can be taken back, for a partition whose
+ * Writes a backup into a file. What was written since the last `commit` can be rolled back, for a partition whose
  * export is lost. With a `sink`, the file only holds those bytes, and `commit` passes them on. So a slow sink never
  * keeps an export open.
  */

@@ -112,7 +112,7 @@ export function checkEach(name: string, given: unknown, check: (name: string, gi
 
 const NO_OPTIONS = {}
 
-/** A misspelled option is refused: `{ tll: 1000 }` would store a key for ever. */
+/** A misspelled option is rejected: `{ tll: 1000 }` would store a key for ever. */
 export function checkOptions<Options extends object>(
   given: Options | undefined,
   names: ReadonlyArray<keyof Options & string>,

@@ -29,9 +29,10 @@ import { answerLost, entryOf, fenceChecks, fenceError, sumOf } from './view.js'
 import type { View } from './view.js'
 
 /**
- * A transaction that is being put together; `db.atomic()` makes one. If all its checks hold, its operations are applied
- * at once and in order, and otherwise none is. It may have 128 checks, 128 operations, and 4 MiB of keys and values.
- * Its keys must lie together: in one database above 0, or under one `{tag}`. A wrong argument makes `commit` reject.
+ * A transaction builder, created by `db.atomic()`. If all checks hold, the operations are applied atomically and in
+ * order; otherwise none is. The limits are 128 checks, 128 operations, and 4 MiB of keys and values. The keys must be
+ * colocated: in one database above 0, or under one hash tag, `{tag}`. An invalid argument makes `commit` reject with
+ * `invalid_argument`.
  */
 export class Atomic<Value = string, Input = Value, Key = string, Results extends unknown[] = []> {
   readonly #view: View<Value, Key>
@@ -45,7 +46,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     this.#view = view
   }
 
-  /** Adds conditions. They see the keys as they are before the operations. */
+  /** Adds conditions, which are evaluated before any operation is applied. */
   check(...conditions: ReadonlyArray<Condition<Input>>): this {
     return this.#build(() => {
       for (const condition of conditions) this.#checks.push(this.#checkOf(condition))
@@ -112,8 +113,10 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   }
 
   /**
-   * Runs the transaction. A check that fails is a result, not an error.
-   * @throws {GoKeyDbError} `keys_apart` if the keys do not lie together; `operation_invalid` if `incr` meets a text
+   * Executes the transaction. A failed check is a result, not an error.
+   * @returns `{ ok: true, revision, results }`, or `{ ok: false, check, revision }` with the index of the failed check
+   * @throws {GoKeyDbError} `keys_apart` if the keys are not colocated; `operation_invalid` if `incr` finds a value that
+   * is not an integer; `lock_lost` if `fence` is no longer held
    */
   commit(options?: FenceOptions & ReadOptions): Promise<CommitResult<Results>> {
     const { handle, database } = this.#view
@@ -135,7 +138,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
         if (fence !== undefined) throw fenceError(fence.key)
         return { ok: false, check: answer.check - fences.length, revision }
       }
-      // Sets have no results that could be lost.
+      // A retried transaction may come back without results. A `set` needs none.
       const stored = answer.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
       const results: unknown[] = []
       for (const [index, result] of stored.entries()) {

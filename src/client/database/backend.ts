@@ -1,6 +1,6 @@
 /**
- * What a `Database` needs of a store. `src/client/http` implements it for `connect`, and `src/embedded` for `open`.
- * All that crosses it is plain data, whose arguments have been checked.
+ * The store interface behind a `Database`. `src/client/http` implements it for `connect`, and `src/embedded` for
+ * `open`. Only plain, validated data crosses it.
  */
 import type { Bytes } from './bytes.js'
 import type { ErrorCode, Outcome } from './errors.js'
@@ -12,9 +12,9 @@ export const TIMEOUT_MS_DEFAULT = 15_000
 export const TIMEOUT_MS_MAX = 300_000
 
 export interface RequestOptions {
-  /** For how long the request is tried, in ms, up to `TIMEOUT_MS_MAX`. Default: that of the backend. */
+  /** The timeout, including retries, in ms, up to `TIMEOUT_MS_MAX`. Default: that of the backend. */
   readonly timeoutMs?: number | undefined
-  /** After it has aborted, the request is not sent again, and may reject with any error. */
+  /** Once the signal aborts, the request is not retried, and may reject with any error. */
   readonly signal?: AbortSignal | undefined
   /** Only for reads. */
   readonly consistency?: 'linearizable' | 'local' | undefined
@@ -28,7 +28,7 @@ export type Check = { readonly key: Bytes } & (
   | { readonly value: Bytes }
 )
 
-/** In whole ms: from now, or since 1970. */
+/** `ms` is an integer: a duration from now for `after`, or Unix time in ms for `at`. */
 export type Expiry = { readonly kind: 'after' | 'at'; readonly ms: number }
 
 /** As in `protocols/kv/operations.ts`. */
@@ -48,19 +48,19 @@ export const isWrite = ({ operations }: Transaction): boolean => operations.some
 
 /** The result of one operation. It is empty if a `get`, `expire` or `persist` has found no key. */
 export interface OperationResult {
-  /** Of `get`; and of `add`, the sum in decimal. */
+  /** For `get`, the value. For `add`, the sum in decimal. */
   readonly value?: Bytes | undefined
-  /** Of `get`, in place of the value of a collection. */
+  /** Set instead of `value` if `get` finds a collection. */
   readonly type?: CollectionType | undefined
-  /** Of `get`, `set`, `expire` and `persist`. */
+  /** The key's revision, for `get`, `set`, `expire` and `persist`. */
   readonly revision?: number | undefined
   readonly expiresAtMs?: number | undefined
-  /** Of `delete`. */
+  /** For `delete`: whether the key existed. */
   readonly deleted?: boolean | undefined
 }
 
 export type TransactionAnswer =
-  /** `results` is undefined if the transaction was repeated, and the cluster has not kept its first answer. */
+  /** `results` is undefined if the transaction was retried, and the cluster has not kept its first result. */
   | { readonly kind: 'committed'; readonly revision: number; readonly results: readonly OperationResult[] | undefined }
   /** The check with this index failed. `revision` is that of its key, or 0 if the key is absent. */
   | { readonly kind: 'conflict'; readonly check: number; readonly revision: number }
@@ -135,7 +135,7 @@ export interface Message {
   readonly value: Bytes
 }
 
-/** What became of one message: how many subscriptions have matched, or why it failed. */
+/** The number of subscriptions that matched a message, or the error. */
 export type PublishResult = number | { readonly code: ErrorCode; readonly outcome: Outcome; readonly message: string }
 
 export interface SubscribeRequest {
@@ -149,22 +149,22 @@ export type ChannelEvent =
   | { readonly kind: 'gap' }
   | (Message & { readonly kind: 'message'; readonly pattern: Bytes | undefined })
 
-/** A node of the cluster, as the node that answers sees it. */
+/** A cluster member, as seen by the responding node. */
 export interface Member {
   readonly name: string
-  /** Its libp2p peer id. */
+  /** The member's libp2p peer id. */
   readonly peer: string
-  /** `suspect`: it has missed a probe. `left`: it has said that it stops. */
+  /** The state in the SWIM failure detector. `suspect`: missed a probe. `left`: announced its shutdown. */
   readonly health: 'alive' | 'suspect' | 'dead' | 'left' | 'unknown'
-  /** Whether it is handing over its data, to leave the cluster for good. */
+  /** Whether the member is moving its replicas away, to leave the cluster permanently. */
   readonly leaving: boolean
-  /** Set for a member without copies. It is listed only by itself, and by the nodes that it is connected to. */
+  /** Set for a member without replicas. It is listed only by itself, and by the nodes that it is connected to. */
   readonly hasNoCopies?: true
-  /** Its rack or data centre. Absent if it was started without a zone. */
+  /** The member's rack or data centre. Absent if it was started without a zone. */
   readonly zone?: string
-  /** Where other nodes reach it. */
+  /** The libp2p addresses at which other nodes reach the member. */
   readonly multiaddrs: readonly string[]
-  /** Where clients reach it. Undefined if it has no port for them. */
+  /** The member's URL for clients. Undefined if it has no client port. */
   readonly url: string | undefined
 }
 
@@ -176,8 +176,8 @@ export interface Addresses {
 }
 
 /**
- * Each method tries until its timeout, through whatever is left of the cluster, and then rejects with a `GoKeyDbError`.
- * Any number of calls may be pending: a backend queues what its nodes cannot take at once.
+ * Each method retries and fails over until its timeout, and then rejects with a `GoKeyDbError`. Any number of calls may
+ * be pending: a backend queues what its nodes cannot take at once.
  */
 export interface Backend {
   /** Undefined unless the node runs in this process. */
@@ -190,9 +190,9 @@ export interface Backend {
   /** The number of keys of a database. */
   count(database: number, options: RequestOptions): Promise<number>
   /**
-   * One connection to one node, which ends, or throws a temporary error, if that node cannot go on. `followChanges`
-   * then asks again. Until its first event it is tried like any read. It holds a bounded number of unread events, and
-   * gives up everything when the signal aborts.
+   * Streams events over one connection to one node. If that node cannot continue, the stream ends or throws a temporary
+   * error, and `followChanges` reconnects. Until the first event, the request is retried like a read. Buffers a bounded
+   * number of unread events, and releases everything when the signal aborts.
    */
   watch(request: WatchRequest, signal: AbortSignal): AsyncIterable<StoreEvent>
   /** Up to 128 messages, in their order. They are sent again only if it is certain that none was published. */

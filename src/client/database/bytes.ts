@@ -19,10 +19,10 @@ export function textOf(bytes: Bytes): string | undefined {
 export const isLongerThan = (bytes: Bytes, sizeBytesMax: number): boolean =>
   bytes.length > sizeBytesMax || (3 * bytes.length > sizeBytesMax && bytesOf(bytes).length > sizeBytesMax)
 
-/** A string that equal keys share, and no others: no text has half of a surrogate pair. */
+/** A string that identifies a key uniquely. Binary keys begin with a lone surrogate, which no valid text has. */
 export const identityOf = (key: Bytes): string => textOf(key) ?? `\ud800${bytesOf(key).join()}`
 
-/** A key for a message. */
+/** Quotes a key for an error message. */
 export function quoted(key: Bytes): string {
   const text = typeof key === 'string' ? key : new TextDecoder().decode(key)
   return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text)

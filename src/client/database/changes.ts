@@ -1,4 +1,4 @@
-/** A watch that goes on through failures, and has each change once. */
+/** A watch that resumes after failures, and deduplicates changes. */
 import type { Backend, StoredChange, StoreEvent, WatchRequest } from './backend.js'
 import { identityOf } from './bytes.js'
 import { follow } from './follow.js'
@@ -13,9 +13,9 @@ export type FollowedEvent = StoreEvent | Interruption
 const REMEMBERED_COUNT_MAX = 200_000
 
 /**
- * The events of a watch, until the signal aborts. Once it has begun, it asks again for as long as it takes.
+ * The events of a watch, until the signal aborts. Once it has begun, it reconnects indefinitely.
  * @param isContinued whether it takes the place of a watch that has begun
- * @throws {GoKeyDbError} if the watch is refused, or cannot begin in time
+ * @throws {GoKeyDbError} if the watch is rejected, or cannot begin in time
  */
 export function followChanges(
   backend: Pick<Backend, 'watch'>,
@@ -28,9 +28,7 @@ export function followChanges(
   return follow(connect, (received) => progress.take(received), signal, isContinued)
 }
 
-/**
- * Knows where a watch goes on, and drops the changes that then come again because they had no position of their own.
- */
+/** Tracks the position at which a watch resumes, and drops changes that are redelivered after it. */
 export class WatchProgress {
   #position: string | undefined
   /** Between `reset` and `current`. */
@@ -53,10 +51,10 @@ export class WatchProgress {
     return this.#position
   }
 
-  /** @returns the event without the changes that have come before, which may be all of them */
+  /** @returns the event without duplicate changes, which may leave none */
   take(event: StoreEvent): StoreEvent {
     if (event.kind === 'reset') {
-      this.#reach('start') // half of a state is of no use: after an interruption it must begin again
+      this.#reach('start') // a partial snapshot is useless, so it restarts after an interruption
       this.#repeats.clear()
       this.#isInState = true
       return event

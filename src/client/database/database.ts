@@ -57,23 +57,23 @@ const EXPIRY = ['ttl', 'expiresAt'] as const
 const EXPIRING_WRITE = [...WRITE, ...EXPIRY] as const
 const LIST = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', 'order', 'onLost'] as const
 
-/** Of many keys, so many are on their way at once. */
+/** The maximum number of keys in flight for `getMany`, `setMany` and `deleteMany`. */
 const ROUND_KEY_COUNT = 1000
-/** The pauses of `update` after conflicts, in ms. They stay short, or those who have waited longest would starve. */
+/** The backoff of `update` after conflicts, in ms. It stays short, so that the oldest callers do not starve. */
 const conflictPauses = doubling(2, 64)
-/** How often `watchMembers` asks, in ms. Gossip is no faster. */
+/** How often `watchMembers` polls, in ms. Gossip is no faster. */
 const MEMBERS_POLL_MS = 500
 
-/** What the function of `update` returns to delete the key. */
+/** Return this from the callback of `update` to delete the key. */
 export const DELETE: unique symbol = Symbol.for('gokeydb.delete')
 
 /**
  * A key-value store, as `open` and `connect` return it. Every call rejects with a `GoKeyDbError` if it fails. Writes
- * are repeated through failures until their timeout, and applied at most once. Calls that you do not await one after
- * the other may take effect in any order.
+ * are retried through failures until their timeout, and applied at most once. Calls that you do not await one after the
+ * other may take effect in any order.
  *
- * @typeParam Value what reads return
- * @typeParam Input what writes take
+ * @typeParam Value the type of values that reads return
+ * @typeParam Input the type of values that writes accept
  * @typeParam Key the form in which keys are returned
  */
 export class Database<Value = string, Input = Value, Key = string> implements AsyncDisposable {
@@ -84,7 +84,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     this.#view = view
   }
 
-  /** What other nodes can give as `join`. Empty unless this is an embedded node that listens for them. */
+  /**
+   * The libp2p addresses that other nodes can pass as `join`. Empty unless this is an embedded node that listens for
+   * peers.
+   */
   get multiaddrs(): readonly string[] {
     return this.#view.handle.backend.addresses?.multiaddrs ?? []
   }
@@ -95,8 +98,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * The same for Redis clients: `redis://HOST:PORT` or `rediss://HOST:PORT`, with `/N` in a view of a database above 0.
-   * Without that, a connection begins in `redisDatabase`.
+   * An embedded node's URL for Redis clients: `redis://HOST:PORT` or `rediss://HOST:PORT`, with `/N` in a view of a
+   * database above 0. Without that suffix, a connection begins in `redisDatabase`.
    */
   get redisUrl(): string | undefined {
     const { handle, database } = this.#view
@@ -107,7 +110,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   /**
    * A view of another database, 0 to 65,535. Database 0, the default, is spread over all partitions. Each other one
    * lies in one partition, so that a transaction can have any of its keys. Views cost nothing, and are closed together.
-   * @throws {GoKeyDbError} at once, if there is no such database
+   * @throws {GoKeyDbError} `invalid_argument`, synchronously, if the number is out of range
    */
   database(number: number): Database<Value, Input, Key> {
     return new Database({ ...this.#view, database: checkDatabase(number) })
@@ -141,16 +144,17 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * The value of a key, or undefined if there is none.
-   * @throws {GoKeyDbError} `wrong_type` if the key holds a collection, as do `getMany` and `update`
+   * The value of a key, or undefined if the key does not exist.
+   * @throws {GoKeyDbError} `wrong_type` if the key holds a collection; `invalid_value` if this view cannot decode the
+   * value. Both also apply to `getMany` and `update`
    */
   get(key: KeyInput, options?: ReadOptions): Promise<Value | undefined> {
     return this.#call(async () => this.#valueOf(await this.#read(checkKey('key', key), readOptionsOf(options))))
   }
 
   /**
-   * A key with its value, revision and expiry, or undefined if there is none. A collection has a `type` instead of a
-   * value.
+   * Returns `{ key, value, revision, expiresAt }`, or undefined if the key does not exist. A collection has a `type`
+   * instead of a value.
    */
   getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | CollectionEntry<Key> | undefined> {
     return this.#call(async () => {
@@ -159,7 +163,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     })
   }
 
-  /** The values of any keys, in their order. Each is read by itself; `atomic()` reads keys at one moment. */
+  /**
+   * Returns the values in the order of `keys`, with undefined for a missing key. Each key is read separately; use
+   * `atomic()` for a consistent snapshot.
+   */
   getMany(keys: Iterable<KeyInput>, options?: ReadOptions): Promise<Array<Value | undefined>> {
     return this.#call(() => {
       const checked = readOptionsOf(options)
@@ -178,7 +185,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * Sets a key to a value of up to 1 MiB. Once this resolves, the write is on the disks of a majority of its replicas.
-   * @throws {GoKeyDbError} `condition_failed` if `ifAbsent` or `ifRevision` does not hold
+   * @returns the key's new revision
+   * @throws {GoKeyDbError} `condition_failed` if `ifAbsent` or `ifRevision` does not hold; `lock_lost` if `fence` is no
+   * longer held
    */
   set(key: KeyInput, value: Input, options?: WriteOptions & SetExpiryOptions): Promise<{ readonly revision: number }> {
     const { encoding } = this.#view
@@ -198,8 +207,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Sets any number of keys, given as pairs or as a Map. Each is written by itself, so after a failure some may be set;
-   * `atomic()` sets all or none. A wrong argument is found before anything is written.
+   * Sets any number of keys, given as pairs or as a Map. Each is written separately, so after a failure some may be
+   * set; `atomic()` sets all or none. Arguments are validated before anything is written. If a key occurs twice, its
+   * last value wins.
    */
   setMany(entries: Iterable<readonly [KeyInput, Input]>, options?: CallOptions & SetExpiryOptions): Promise<void> {
     const { encoding } = this.#view
@@ -227,7 +237,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     })
   }
 
-  /** Deletes any number of keys, each by itself. @returns how many of them existed */
+  /** Deletes any number of keys, not atomically. @returns how many of them existed */
   deleteMany(keys: Iterable<KeyInput>, options?: CallOptions): Promise<number> {
     return this.#call(async () => {
       const given = checkOptions(options, CALL)
@@ -240,7 +250,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * Adds to a counter: a signed 64-bit integer, stored in decimal. A missing key counts as 0, and only a missing key
    * gets the expiry. `by` is 1 by default, and may be negative.
    * @returns the sum, as a bigint if `by` is one
-   * @throws {GoKeyDbError} `operation_invalid` if the value is no such integer, or the sum would not be
+   * @throws {GoKeyDbError} `operation_invalid` if the value is not such an integer, or the sum would overflow. If `by`
+   * is a number and the sum is not a safe integer, the call rejects with the outcome `committed`
    */
   incr<Amount extends number | bigint = number>(
     key: KeyInput,
@@ -275,12 +286,13 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Replaces a value by what `change` makes of it, by compare-and-set. If another client writes the key meanwhile,
-   * `change` is called again. It gets undefined for a missing key, and returns `DELETE` to delete the key. What it
-   * throws, `update` throws. By default the key keeps its expiry. Stored fields that the view's schema strips are kept.
+   * Replaces a value with the result of `change`, using optimistic concurrency (compare-and-set). If another client
+   * writes the key meanwhile, `change` is called again. It gets undefined for a missing key, and returns `DELETE` to
+   * delete the key. Its exceptions propagate. By default the key keeps its expiry. Stored fields that the view's schema
+   * strips are kept.
    * @returns the new value as `get` would return it
-   * @throws {GoKeyDbError} `contended` if others kept writing the key until the timeout; `invalid_argument` if
-   * `change` returns undefined, or changes, moves or removes an array element that has such fields
+   * @throws {GoKeyDbError} `contended` if others kept writing the key until the timeout; `invalid_argument` if `change`
+   * returns undefined, or changes, moves or removes an array element that has such fields
    */
   update<Next extends Input | typeof DELETE>(
     key: KeyInput,
@@ -293,8 +305,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       checkFunction('change', change)
       const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
       const { signal, timeoutMs = TIMEOUT_MS_DEFAULT } = requestOptionsOf(given)
-      // Updates of this process take turns, instead of making each other fail. A turn ends at its timeout, because
-      // `change` may hang, or wait for another update of this key.
+      // Local updates of one key are serialised, so that they do not conflict. Each blocks the next only until its
+      // timeout, because `change` may hang, or wait for another update of this key.
       const name = `${database} ${identityOf(checked)}`
       const before = handle.updates.get(name) ?? Promise.resolve()
       const updated = abortable(before, signal, (aborted) => abortError(aborted, 'unchanged')).then(() =>
@@ -315,7 +327,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * The entries of a range, in the order of their keys. They are read page by page, not at one moment. A key that
+   * The entries of a range, in the order of their keys. They are read page by page, not from a snapshot. A key that
    * exists throughout comes exactly once, also while nodes fail. A collection has a `type` instead of a value.
    */
   async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key> | CollectionEntry<Key>, void> {
@@ -338,8 +350,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Deletes all keys of this database, or those with a prefix. That is not atomic, and is not repeated after a failure.
-   * @returns how many keys that were
+   * Deletes all keys of this database, or those with a prefix. Not atomic, and not retried if an attempt may have taken
+   * effect.
+   * @returns the number of deleted keys
+   * @throws {GoKeyDbError} `invalid_argument` if `prefix` is given as empty or undefined
    */
   clear(options?: CallOptions & { readonly prefix?: KeyInput }): Promise<number> {
     const { handle, database } = this.#view
@@ -379,9 +393,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Runs `work` while no other client has the lock with this key. Waiters are served in order. The lock is renewed
-   * while `work` runs, and released afterwards; `lock.signal` tells `work` when it must stop.
-   * @returns what `work` returns. What it throws, this throws
+   * Runs `work` while no other client has the lock with this key, which may have up to 984 bytes. Waiters are served in
+   * order. The lock is renewed while `work` runs, and released afterwards; `lock.signal` tells `work` when it must
+   * stop.
+   * @returns the result of `work`, whose exceptions propagate
    * @throws {GoKeyDbError} `lock_lost` if the lock was lost before `work` was done; `lock_busy` after `wait`;
    * `wrong_type` if the key holds data: a collection, or a value without an expiry
    */
@@ -392,7 +407,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   ): Promise<Result> {
     checkFunction('work', work)
     const lock = await this.acquire(key, options)
-    // Without an answer, the lock was still held by this process' own clock.
+    // If the release request fails, the lock was still held according to the local clock.
     const release = (): Promise<boolean> => lock.release().catch(() => true)
     let result: Result
     try {
@@ -413,7 +428,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return acquire(this.#view.handle, this.#view.database, key, options)
   }
 
-  /** The nodes of the cluster, by name. */
+  /** The members of the cluster, sorted by name. */
   members(options?: CallOptions): Promise<readonly Member[]> {
     const { handle } = this.#view
     return this.#call(async () => {
@@ -423,7 +438,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     })
   }
 
-  /** The nodes of the cluster: now, and within a second of each change. It ends as a watch does. */
+  /**
+   * Yields the member list now, and within a second of each change. Ends without an error when the loop is left, the
+   * signal aborts, or the database is closed.
+   */
   async *watchMembers(options?: Pick<CallOptions, 'signal'>): AsyncGenerator<readonly Member[], void> {
     const { signal } = requestOptionsOf(checkOptions(options, ['signal']))
     const ended = following(signal, this.#view.handle.closing)
@@ -442,13 +460,13 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Moves the replicas of this embedded node to other members, removes it from the cluster for good, and closes the
-   * database. Its directory can then be deleted. Other calls work while the data moves, which may take up to 30 minutes.
-   * `close` ends the wait, unless `leaveOnClose` is set.
+   * Moves the replicas of this embedded node to other members, removes it from the cluster permanently, and closes the
+   * database. Its directory can then be deleted. Other calls work while the data moves, which may take up to 30
+   * minutes. `close` ends the wait, unless `leaveOnClose` is set.
    *
    * @throws {GoKeyDbError} `change_refused` if too few members would remain: start the new instance first.
-   * `change_unknown` if the others stop responding; the node may still leave later.
-   * `invalid_argument` after `connect`. After an error, the database stays open
+   * `change_unknown` if the others stop responding; the node may still leave later. `invalid_argument` after `connect`.
+   * After an error, the database stays open
    */
   async leave(): Promise<void> {
     const { backend, closing } = this.#view.handle
@@ -461,8 +479,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * Ends all watches, subscriptions and waits for locks, tells the holders of locks to stop, and waits for pending
-   * calls. An embedded node then hands over its masterships and stops. Later calls, through any view, reject with
-   * `closed`.
+   * calls. An embedded node then transfers the leadership of its partitions and stops. Later calls, through any view,
+   * reject with `closed`.
    */
   close(): Promise<void> {
     return this.#view.handle.close()
@@ -573,7 +591,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         reverse: checkFlag('options.reverse', given.reverse),
         order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
         withValues,
-        // A node refuses a range whose ends are swapped, and over HTTP an empty end means none.
+        // A node rejects a range whose ends are swapped, and over HTTP an empty end means none.
         limit:
           upper !== undefined && (upper.key.length === 0 || compareBytes(lower?.key ?? '', upper.key) > 0) ? 0 : limit
       },
@@ -602,7 +620,10 @@ function boundOf(given: ListOptions, included: 'gte' | 'lte', excluded: 'gt' | '
     : { key: checkPrefix(`options.${name}`, given[name]), isIncluded: name === included }
 }
 
-/** Makes one call for each item. It fails only when all that it has begun are over, so that its outcome is true. */
+/**
+ * Calls `call` for each item, in batches. Rejects only after all started calls have settled, so that the error's
+ * outcome is accurate.
+ */
 async function inRounds<Item, Result>(
   items: readonly Item[],
   isWriting: boolean,

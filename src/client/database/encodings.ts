@@ -16,7 +16,7 @@ export interface Schema<Input = unknown, Output = Input> {
   }
 }
 
-/** What a `Schema` says about a value. */
+/** The result of validating a value against a `Schema`. */
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | {
@@ -28,7 +28,7 @@ export type SchemaResult<Output> =
 
 export interface Encoding<Value> {
   /**
-   * @param replaced in an update, the stored value. What `decode` hides of it is kept
+   * @param replaced in an update, the stored value. Fields that `decode` strips from it are kept
    * @throws {GoKeyDbError} `invalid_argument`, also if `decode` would not return an equal value
    */
   encode(name: string, given: unknown, replaced?: Bytes): MaybePromise<Bytes>

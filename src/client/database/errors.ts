@@ -1,8 +1,8 @@
 import type { KvErrorCode } from '../../base/errors.js'
 
 /**
- * Why a call has failed: a code of a node's answer, or one of the client's own. `docs/reference/errors.md` says what
- * to do about each.
+ * Why a call has failed: a code from a node's response, or one of the client's own. `docs/reference/errors.md` says
+ * what to do about each.
  */
 export type ErrorCode =
   | KvErrorCode
@@ -21,21 +21,21 @@ export type ErrorCode =
   | 'lock_lost'
 
 /**
- * What a failed call has done, over all its attempts. `unchanged`: nothing, now or later. `unknown`: the write may
- * take effect, at most once. `committed`: it has taken effect, and only its result is missing.
+ * The effect of a failed call, over all its attempts. `unchanged`: none, now or later. `unknown`: the write may take
+ * effect, at most once. `committed`: it has taken effect, and only its result is missing.
  */
 export type Outcome = 'unchanged' | 'unknown' | 'committed'
 
 /** The error with which every call rejects. */
 export class GoKeyDbError extends Error {
-  /** Also tells this error from others if a program has two copies of the package. */
+  /** Identifies the error where `instanceof` fails, because the package is installed twice. */
   override readonly name = 'GoKeyDbError'
   /** Why the call has failed. Codes are stable; messages are not. */
   readonly code: ErrorCode
   /** Whether the call has changed anything. */
   readonly outcome: Outcome
 
-  /** For tests that imitate a failure. */
+  /** Public so that tests can simulate a failure. */
   constructor(
     message: string,
     { code, outcome, cause }: { readonly code: ErrorCode; readonly outcome: Outcome; readonly cause?: unknown }

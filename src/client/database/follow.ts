@@ -1,17 +1,17 @@
-/** What watches and subscriptions share. */
+/** The reconnect loop of watches and subscriptions. */
 import { GoKeyDbError, isTemporary } from './errors.js'
 import { pauseMs, sleep } from './time.js'
 
-/** Comes once for each time that a stream has to look for another node. */
+/** Emitted each time a stream has to fail over to another node. */
 export interface Interruption {
   readonly kind: 'interrupted'
   readonly reason: string
 }
 
 /**
- * What `take` makes of the events of one connection after another, until the signal aborts.
+ * Yields the events of successive connections, mapped by `take`, until the signal aborts.
  * @param isContinued whether it takes the place of a stream that has begun
- * @throws {GoKeyDbError} if the stream is refused, or cannot begin in time
+ * @throws {GoKeyDbError} if the stream is rejected, or cannot begin in time
  */
 export async function* follow<Received, Event>(
   connect: () => AsyncIterable<Received>,
@@ -32,7 +32,8 @@ export async function* follow<Received, Event>(
       }
     } catch (error) {
       if (isOver()) return
-      // A signature ends after a minute, and the next request has a new one. A token that has ended is refused there.
+      // A signature expires after a minute, and the next request has a new one. An expired token fails that request
+      // too.
       if (hasReceived && error instanceof GoKeyDbError && error.code === 'unauthorized') continue
       if (!isTemporary(error) || !hasBegun) throw error
       reason = error.message
@@ -42,7 +43,10 @@ export async function* follow<Received, Event>(
   }
 }
 
-/** A generator's own `return` waits for the next event, and runs no `finally` before the first. */
+/**
+ * Makes `return` abort the stream. A generator's own `return` waits for the next event, and runs no `finally` before
+ * the first.
+ */
 export function abortingOnReturn<Event>(
   events: AsyncGenerator<Event, void>,
   ended: AbortController

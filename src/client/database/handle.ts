@@ -5,10 +5,10 @@ import type { GoKeyDbError, Outcome } from './errors.js'
 import { Publisher } from './publisher.js'
 import { abortable } from './time.js'
 
-/** The most keys that a listing asks for at once. */
+/** The maximum number of keys in one page of a listing. */
 const PAGE_KEY_COUNT = 1000
 
-/** An open backend, which all views of a `Database` share. It knows what `close` has to wait for. */
+/** An open backend, which all views of a `Database` share. It tracks the calls that `close` has to wait for. */
 export class Handle {
   readonly backend: Backend
   /** The newest `update` of each key, by database and key. */
@@ -34,7 +34,7 @@ export class Handle {
     return this.closing.aborted ? Promise.reject(closedError()) : this.hold(body)
   }
 
-  /** Makes `close` wait for something. */
+  /** Runs `body`, and makes `close` wait for it. */
   async hold<Result>(body: () => Promise<Result>): Promise<Result> {
     this.#pendingCount++
     try {
@@ -44,7 +44,7 @@ export class Handle {
     }
   }
 
-  /** Makes a request, which ends at once if its signal aborts. @param outcome what is known of it then */
+  /** Makes a request, which ends at once if its signal aborts. @param outcome the outcome to report on abort */
   request<Result>({ signal }: RequestOptions, outcome: Outcome, send: () => Promise<Result>): Promise<Result> {
     if (signal?.aborted === true) return Promise.reject(abortError(signal, 'unchanged'))
     return abortable(send(), signal, (aborted) => abortError(aborted, outcome))
@@ -57,7 +57,7 @@ export class Handle {
 
   /**
    * The pages of a scan, with at most `limit` keys in all, which may be Infinity. The timeout holds for each page.
-   * @param onLost gets the error for each lost value, and the scan goes on. Without it, the first is thrown
+   * @param onLost gets the error for each lost value, and the scan continues. Without it, the first is thrown
    * @param pageKeyCount the most keys of one page
    */
   async *pages(

@@ -1,4 +1,4 @@
-/** A key that a client holds by renewing its expiry: a lock, or a place among those who wait for one. */
+/** A key that a client holds by renewing its expiry: a lock, or a place in a lock's queue. */
 import { TIMEOUT_MS_DEFAULT } from './backend.js'
 import type { Backend, Check, Operation, RequestOptions, TransactionAnswer } from './backend.js'
 import type { Bytes } from './bytes.js'
@@ -17,7 +17,8 @@ export interface LeaseRequest {
 /** A lease is renewed when this share of its ttl has passed. */
 export const RENEW_SHARE = 1 / 3
 /**
- * One that could not be renewed is given up when this share of its ttl is left, so that its holder has time to stop.
+ * A lease that could not be renewed counts as lost when this fraction of its ttl is left, so that its holder has time
+ * to stop.
  */
 export const STOP_SHARE = 1 / 5
 
@@ -50,14 +51,14 @@ export async function takeLease(request: LeaseRequest): Promise<Lease | number> 
   if (answer.kind === 'conflict') return answer.revision
   const { revision } = answer
   if (nowMs() - sentMs > ttlMs * RENEW_SHARE) {
-    // The answer is so late that the key may have expired.
+    // The response is so late that the key may have expired.
     sentMs = nowMs()
     answer = await renew(request, revision, {})
   }
   return answer.kind === 'conflict' ? answer.revision : new Lease(request, revision, sentMs)
 }
 
-/** It renews itself until it is released, dropped or lost. */
+/** A held key that renews itself until it is released, dropped or lost. */
 export class Lease {
   readonly revision: number
   readonly #request: LeaseRequest
@@ -83,9 +84,9 @@ export class Lease {
   }
 
   /**
-   * Deletes the key, unless it is another's by now.
+   * Deletes the key, unless another client holds it by now.
    * @returns whether it was held until now
-   * @throws {GoKeyDbError} if the cluster does not answer within the ttl, after which the key expires anyway
+   * @throws {GoKeyDbError} if the cluster does not respond within the ttl, after which the key expires anyway
    */
   async release(): Promise<boolean> {
     this.drop()

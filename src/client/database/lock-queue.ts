@@ -1,4 +1,7 @@
-/** Waiting for a lock, in order (`DESIGN.md`, "Locks"). The order is a courtesy: only the lock's own key is safe. */
+/**
+ * The FIFO queue of a lock's waiters (`DESIGN.md`, "Locks"). Fairness is best effort; mutual exclusion depends only on
+ * the lock's own key.
+ */
 import type { Backend, StoredEntry } from './backend.js'
 import { bytesOf, quoted } from './bytes.js'
 import type { Bytes } from './bytes.js'
@@ -8,9 +11,9 @@ import { Lease, RENEW_SHARE, takeLease } from './lease.js'
 import type { LeaseRequest } from './lease.js'
 import { after, following, sleep } from './time.js'
 
-/** What the key of a waiter has after that of its lock: `:waiting{HASH}:` and an id. */
+/** The size of the suffix that a waiter's key adds to the lock's key: `:waiting{HASH}:` and an id. */
 export const WAITER_SUFFIX_BYTES = 40
-/** A waiter reads again after this many ms without news, because the node that it watches may be frozen. */
+/** A waiter polls after this many ms without an event, because the node that it watches may be frozen. */
 const READ_AGAIN_MS_MAX = 5000
 
 export interface LockRequest extends LeaseRequest {
@@ -22,8 +25,8 @@ export interface LockRequest extends LeaseRequest {
 }
 
 /**
- * @returns undefined if the time is over, or the signal has aborted
- * @throws {GoKeyDbError} if the cluster does not answer
+ * @returns undefined on timeout or abort
+ * @throws {GoKeyDbError} if the cluster does not respond
  */
 export async function takeInTurn(request: LockRequest): Promise<Lease | undefined> {
   const prefix = queuePrefixOf(request.key)
@@ -48,9 +51,9 @@ export async function takeInTurn(request: LockRequest): Promise<Lease | undefine
         lease = await awaitTurn({ ...request, signal: turn.signal }, prefix, place.revision)
       } finally {
         turn.abort()
-        await place.release().catch(() => false) // it then expires
+        await place.release().catch(() => false) // on failure, the key expires
       }
-      // That release may take a whole ttl, and no work may begin under a lock that was lost meanwhile.
+      // Releasing the waiter's key may take a full ttl, and no work may begin under a lock that was lost meanwhile.
       if (lease?.lost.aborted === false) return lease
     }
     return undefined
@@ -60,7 +63,7 @@ export async function takeInTurn(request: LockRequest): Promise<Lease | undefine
   }
 }
 
-/** Like `takeLease`, but rejects if the key in the way is no lock, because nobody would ever release it. */
+/** Like `takeLease`, but rejects if the existing key is not a lock, because nobody would ever release it. */
 async function takeLock(request: LockRequest): Promise<Lease | number> {
   const taken = await takeLease(request)
   if (taken instanceof Lease) return taken
@@ -126,7 +129,7 @@ async function awaitChange(
       hasBegun = true
     }
   }
-  listen().catch(() => {}) // the reads below go on without it, and say what is wrong
+  listen().catch(() => {}) // the polling below continues, and reports errors
   try {
     for (;;) {
       await sleep(Math.min(ttlMs * RENEW_SHARE, READ_AGAIN_MS_MAX), news.signal)
@@ -142,8 +145,8 @@ async function awaitChange(
 }
 
 /**
- * It begins with the lock's key, so that a token's rights cover it. Its tag keeps the waiters in one bucket, where
- * their revisions are their order; the hash (FNV-1a) spreads the queues of different locks.
+ * The prefix begins with the lock's key, so that a token's permissions cover it. Its tag keeps the waiters in one
+ * bucket, where their revisions are their order; the hash (FNV-1a) spreads the queues of different locks.
  */
 function queuePrefixOf(key: Bytes): Bytes {
   const hash = bytesOf(key).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5)

@@ -17,13 +17,16 @@ export const LOCK_TTL_MS_MIN = 500
 /** Well below the 24 days that a timer can wait. */
 export const LOCK_TTL_MS_MAX = 86_400_000
 
-/** How to take a lock. */
+/** Options of `db.lock` and `db.acquire`. */
 export interface LockOptions {
-  /** If its holder dies, the lock is free this many ms after its last renewal. At least 500. Default: 15,000. */
+  /**
+   * If its holder dies, the lock is free this many ms after its last renewal. From 500 to 86,400,000 (a day). Default:
+   * 15,000.
+   */
   readonly ttl?: number | undefined
-  /** Rejects with `lock_busy` if it is not this caller's turn after this many ms, which may be 0. Default: for ever. */
+  /** How long to wait for the lock, in ms, before rejecting with `lock_busy`. May be 0. Default: Infinity. */
   readonly wait?: number | undefined
-  /** The value of the lock's key, for those who want to know who has it. Default: empty. */
+  /** Stored as the value of the lock's key, to identify the holder. Default: empty. */
   readonly holder?: string | undefined
   /** Called once if the caller has to wait, when it has its place in the queue. */
   readonly onWaiting?: (() => void) | undefined
@@ -32,8 +35,9 @@ export interface LockOptions {
 }
 
 /**
- * A lock that was taken. It is renewed until it is released or lost. A paused process notices no loss, so only writes
- * with `{ fence: lock }`, or to a system that checks `token`, are safe.
+ * An acquired lock: a lease with a fencing token (Kleppmann, "How to do distributed locking", 2016). It is renewed
+ * until it is released or lost. A paused process notices no loss, so only writes with `{ fence: lock }`, or to a system
+ * that checks `token`, are safe.
  */
 export class Lock implements AsyncDisposable {
   /** The lock's key, as it was given. */
@@ -89,9 +93,9 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * Lets the next waiter have the lock.
+   * Releases the lock. Further calls return the same result.
    * @returns whether it was held until now
-   * @throws {GoKeyDbError} if the cluster does not answer. The lock then expires after its ttl
+   * @throws {GoKeyDbError} if the cluster does not respond. The lock then expires after its ttl
    */
   release(): Promise<boolean> {
     this.#released ??= this.#ended.signal.aborted
@@ -102,7 +106,7 @@ export class Lock implements AsyncDisposable {
     return this.#released
   }
 
-  /** Releases the lock, or lets it expire if the cluster does not answer. */
+  /** Releases the lock, or lets it expire if the cluster does not respond. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release().catch(() => false)
   }
@@ -134,7 +138,7 @@ export async function acquire(
   const errorOf = (): GoKeyDbError => (given?.aborted === true ? abortError(given, 'unchanged') : closedError())
   const waiting = following(given, handle.closing)
   const { signal } = waiting
-  // This goes on after an abort, to give back what it has taken.
+  // The acquisition continues after an abort, so that it can release any key that it has taken.
   const taking = handle.call(async () => {
     const lease = await takeInTurn({
       backend: handle.backend,

@@ -3,7 +3,7 @@ import { abortError, GoKeyDbError, isTemporary, messageOf, refusal } from './err
 import type { MaybePromise } from './maybe-promise.js'
 import { afterInput, onAbort } from './time.js'
 
-/** What a node takes in one request. */
+/** The maximum number of messages that a node accepts in one request. */
 const BATCH_COUNT_MAX = 128
 /** A longer batch has only one message. JSON's escapes can make it six times as long. */
 const BATCH_LENGTH_MAX = 256 * 1024
@@ -11,7 +11,7 @@ const BATCH_LENGTH_MAX = 256 * 1024
 const FAILURE_COUNT_MAX = 2
 
 interface Pending {
-  /** Until the message is encoded, a promise of that, which never rejects. */
+  /** A promise while the message is still being encoded. The promise never rejects. */
   message: Message | Promise<void>
   readonly timeoutMs: number | undefined
   readonly settle: (result: number | Error) => void
@@ -22,14 +22,14 @@ type Encoded = Pending & { readonly message: Message }
 const isEncoded = (pending: Pending): pending is Encoded => !(pending.message instanceof Promise)
 
 /**
- * The messages of one `Handle` on their way to its backend. One batch is sent at a time, which keeps their order
+ * Queues and batches the published messages of one `Handle`. One batch is sent at a time, which keeps their order
  * through retries, and lets a burst share requests.
  */
 export class Publisher {
   readonly #backend: Backend
-  /** In the order of the calls. */
+  /** Unsent messages, in call order. */
   readonly #waiting = new Set<Pending>()
-  /** Those of the present request that are still wanted. */
+  /** The messages in flight whose callers still wait. */
   #sent = new Set<Pending>()
   #unwanted = new AbortController()
   #isSending = false
@@ -103,7 +103,7 @@ export class Publisher {
     this.#isSending = false
   }
 
-  /** A request has one timeout. */
+  /** Takes the next messages that have the same timeout, because a request has only one. */
   #nextBatch(): Encoded[] {
     const batch: Encoded[] = []
     let length = 0

@@ -11,9 +11,9 @@ import type { View } from './view.js'
 type Messages = AsyncGenerator<ChannelEvent | Interruption, void>
 
 /**
- * The events of a subscription, until the signal aborts. Once it has begun, it subscribes again for as long as it
- * takes. Messages may have been missed before a `gap`, and before each further `subscribed`.
- * @throws {GoKeyDbError} if it is refused, or cannot begin in time
+ * The events of a subscription, until the signal aborts. Once it has begun, it resubscribes indefinitely. Messages may
+ * have been missed before a `gap`, and before each further `subscribed`.
+ * @throws {GoKeyDbError} if it is rejected, or cannot begin in time
  */
 export const followMessages = (backend: Backend, request: SubscribeRequest, signal: AbortSignal): Messages =>
   follow(
@@ -42,7 +42,7 @@ export class Subscription<Value = string, Key = string>
     this.#view = view
     const begun = this.#begin(options)
     this.ready = begun.then(() => {})
-    // The loop rejects too, and few callers look at both.
+    // Avoids an unhandled rejection: the loop throws the same error, and few callers await both.
     this.ready.catch(() => {
       this.#ended.abort()
     })
@@ -72,7 +72,7 @@ export class Subscription<Value = string, Key = string>
     const source = followMessages(handle.backend, { channels, patterns }, signal)
     onAbort(signal, () => {
       this.#ended.abort()
-      void source.return().catch(() => false) // there may be no loop to do it
+      void source.return().catch(() => false) // closes the source even if nobody iterates
     })
     for (let next = await source.next(); next.value?.kind === 'interrupted';) next = await source.next()
     return source

@@ -11,7 +11,7 @@ export const TIMER_MS_MAX = 2 ** 31 - 1
 /** A monotonic clock, in ms. */
 export const nowMs = (): number => performance.now()
 
-/** The time of day, in ms. It may jump, but unlike `nowMs` it goes on while the machine sleeps. */
+/** Unix time in ms. It may jump, but unlike `nowMs` it advances while the machine sleeps. */
 export const wallMs = (): number => Date.now()
 
 /** Calls `body` after `ms`, or never if that is Infinity. @returns a function that cancels it */
@@ -30,7 +30,7 @@ export function afterTick(body: () => void): void {
 }
 
 /**
- * Like `after`, for a timeout on an answer. After the event loop was blocked, timers run before the answers that have
+ * Like `after`, for a response timeout. After the event loop was blocked, timers run before the responses that have
  * arrived meanwhile are read, so this lets those come first.
  */
 export function afterInput(ms: number, body: () => void): () => void {
@@ -136,8 +136,8 @@ export function within<Result>(
   })
 }
 
-/** An election takes 0.1 to 2 s. */
+/** The retry backoff in ms, sized for an election, which takes 0.1 to 2 s. */
 const pauses = doubling(50, 1000)
 
-/** The pause after a number of failures, in ms. It is partly random, so that clients do not come back together. */
+/** The backoff after `failureCount` failures, in ms, with jitter so that clients do not retry in step. */
 export const pauseMs = (failureCount: number): number => jittered(pauses(failureCount), Math.random())

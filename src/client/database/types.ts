@@ -1,19 +1,19 @@
 import type { GoKeyDbError } from './errors.js'
 
-/** The options and results of the calls of a `Database`. Durations are in ms, and times in ms since 1970. */
+/** The options and results of the calls of a `Database`. Durations are in ms, and timestamps are Unix time in ms. */
 
 /** A key: 1 to 1,024 bytes. A string stands for its UTF-8. */
 export type KeyInput = string | Uint8Array
 
-/** A key with all that is stored about it. */
+/** A key with its value and metadata. */
 export interface Entry<Value = string, Key = string> {
   readonly key: Key
   readonly value: Value
-  /** Only a `CollectionEntry` has one. */
+  /** Always undefined, which distinguishes an `Entry` from a `CollectionEntry`. */
   readonly type?: undefined
   /** Grows with every write of the key, and is never used again. A change of the expiry alone keeps it. */
   readonly revision: number
-  /** Undefined if the key does not expire. */
+  /** Unix time in ms, or undefined if the key does not expire. */
   readonly expiresAt: number | undefined
 }
 
@@ -25,28 +25,32 @@ export interface CollectionEntry<Key = string> extends Omit<Entry<undefined, Key
   readonly type: CollectionType
 }
 
-/** What every call takes. */
+/** Options of every call. */
 export interface CallOptions {
   /** Ends the call with the code `aborted`. A write may take effect all the same. */
   readonly signal?: AbortSignal | undefined
-  /** For how long each request of the call is tried, up to 300,000. Default: 15,000, or what `connect` was given. */
+  /**
+   * The timeout of each request of the call, including retries: 1 to 300,000 ms. Default: 15,000, or the `timeout` of
+   * `connect`.
+   */
   readonly timeout?: number | undefined
 }
 
-/** What every read takes. */
+/** Options of every read. */
 export interface ReadOptions extends CallOptions {
   /**
    * `linearizable`, the default, sees every write that was acknowledged before. `local` may miss the newest ones, but
-   * asks no other node if this one has a copy, and so also works when it is cut off.
+   * contacts no other node if this one has a replica, and so also works when the node is isolated.
    */
   readonly consistency?: 'linearizable' | 'local' | undefined
 }
 
-/** What every write of one key, and every transaction, takes. */
+/** Options of single-key writes and transactions. */
 export interface FenceOptions extends CallOptions {
   /**
-   * Writes only while this lock is held, or else rejects with `lock_lost`. The lock must lie with the key: in the same
-   * database above 0, or under the same `{tag}`. The lock `report` lies with `{report}:text`. Undefined is an error.
+   * Writes only while this lock is held, or else rejects with `lock_lost`. The lock must be colocated with the key: in
+   * the same database above 0, or under the same `{tag}`. The lock `report` is colocated with `{report}:text`.
+   * Undefined is an error.
    */
   readonly fence?: { readonly key: KeyInput; readonly database: number; readonly token: number }
 }
@@ -64,15 +68,15 @@ export interface WriteOptions extends FenceOptions {
 
 /** When a key expires. Give at most one. */
 export interface ExpiryOptions {
-  /** After this many ms. */
+  /** The time to live in ms, at least 1. */
   readonly ttl?: number | undefined
-  /** At this time, by the cluster's clocks. */
+  /** Unix time in ms, by the cluster's clocks. */
   readonly expiresAt?: number | undefined
 }
 
-/** When a key that is set expires. By default it does not, even if it was going to. */
+/** The expiry of a written key. By default, a set removes any existing expiry. */
 export interface SetExpiryOptions extends Omit<ExpiryOptions, 'ttl'> {
-  /** After this many ms, or with `keep` when it was going to. */
+  /** The time to live in ms, at least 1, or `keep` to retain the existing expiry. */
   readonly ttl?: number | 'keep' | undefined
 }
 
@@ -81,20 +85,20 @@ export interface ListOptions extends ReadOptions {
   readonly prefix?: KeyInput | undefined
   /** Only keys above this one. */
   readonly gt?: KeyInput | undefined
-  /** Only this key and those above it. */
+  /** Only this key and those above it. Cannot be combined with `gt`. */
   readonly gte?: KeyInput | undefined
   /** Only keys below this one. */
   readonly lt?: KeyInput | undefined
-  /** Only this key and those below it. */
+  /** Only this key and those below it. Cannot be combined with `lt`. */
   readonly lte?: KeyInput | undefined
   /** Begins with the greatest key. */
   readonly reverse?: boolean | undefined
-  /** The most keys. Default: all. */
+  /** The maximum number of keys. Default: no limit. */
   readonly limit?: number | undefined
-  /** `any` gives up the order, and is much faster in database 0. Default: `bytes`. */
+  /** `any` returns keys unordered, and is much faster in database 0. Default: `bytes`. */
   readonly order?: 'bytes' | 'any' | undefined
   /**
-   * Called for each key whose value is damaged on every node, with the error `value_lost`, and the listing goes on.
+   * Called for each key whose value is damaged on every node, with the error `value_lost`, and the listing continues.
    * Default: the listing fails at the first such key. Listings of keys alone include them.
    */
   readonly onLost?: ((error: GoKeyDbError) => void) | undefined
@@ -108,34 +112,34 @@ export type Condition<Input = string> = { readonly key: KeyInput } & (
   | { readonly value: Input }
 )
 
-/** What became of a transaction. */
+/** The result of `Atomic.commit`. */
 export type CommitResult<Results> =
-  /** `revision` is that of all keys that it has written. `results` has one result for each operation. */
+  /** `revision` is that of all keys that the transaction wrote. `results` has one result for each operation. */
   | { readonly ok: true; readonly revision: number; readonly results: Results }
   /** Nothing was changed, because the check with this index failed. `revision` is its key's, or 0 if that is absent. */
   | { readonly ok: false; readonly check: number; readonly revision: number }
 
-/** What to watch. Without `key` and `prefix`, it is the whole database. */
+/** Options of `db.watch`. Without `key` and `prefix`, all keys of the database are watched. */
 export interface WatchOptions {
-  /** One key or several; up to 1,000, with the prefixes. */
+  /** One key or several. Keys and prefixes together are limited to 1,000. */
   readonly key?: KeyInput | readonly KeyInput[] | undefined
   readonly prefix?: KeyInput | readonly KeyInput[] | undefined
   /**
-   * The `position` after which to go on, from any earlier watch of the same keys. `start` begins with `reset`, and the
+   * The `position` after which to resume, from any earlier watch of the same keys. `start` begins with `reset`, and the
    * present state. Default: from now on.
    */
   readonly since?: string | undefined
-  /** Whether changes have the value before them. */
+  /** Whether each change includes the key's previous value. Default: false. */
   readonly previous?: boolean | undefined
-  /** A reader that falls behind gets only the newest change of each key. */
+  /** If true, a reader that falls behind gets only the newest change of each key. Default: false. */
   readonly latest?: boolean | undefined
   /** Ends the loop, without an error. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** What a watch reports. */
+/** An event of `db.watch`, distinguished by `type`. */
 export type WatchEvent<Value = string, Key = string> = {
-  /** With `since`, a later watch goes on after this event. Not every event has one. */
+  /** Pass this as `since` to resume after this event. Not every event has a position. */
   readonly position: string | undefined
 } &
   /** The key was written. `previous` needs that option, and is left out if damaged, or beyond 3 MiB in one event. */
@@ -147,7 +151,7 @@ export type WatchEvent<Value = string, Key = string> = {
         readonly collectionType: CollectionType
         readonly previous: Value | undefined
       })
-    /** The key is gone. */
+    /** The key no longer exists. */
     | {
         readonly type: 'delete' | 'expired'
         readonly key: Key
@@ -156,7 +160,7 @@ export type WatchEvent<Value = string, Key = string> = {
         readonly previous: Value | undefined
       }
     /**
-     * `reset`: forget all that you know, because the database was cleared, or the cluster no longer has the changes
+     * `reset`: discard your cached state, because the database was cleared, or the cluster no longer has the changes
      * that you missed. The present state follows as `set` and `collection`, and is complete at `current`.
      */
     | {
@@ -178,9 +182,12 @@ export interface SubscribeOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** What a subscription reports. */
+/** An event of `db.subscribe`, distinguished by `type`. */
 export type SubscriptionEvent<Value = string, Key = string> =
-  /** It comes once for each channel and pattern that matches. `pattern` is undefined for the channel itself. */
+  /**
+   * A message is delivered once for each channel and pattern that matches. `pattern` is undefined for the channel
+   * itself.
+   */
   | { readonly type: 'message'; readonly channel: Key; readonly pattern: Key | undefined; readonly value: Value }
   /** Earlier messages may have been missed: reload what depends on them. One failure may cause several gaps. */
   | { readonly type: 'gap'; readonly channel?: undefined; readonly pattern?: undefined; readonly value?: undefined }

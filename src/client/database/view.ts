@@ -7,7 +7,7 @@ import { GoKeyDbError, refusal } from './errors.js'
 import type { Handle } from './handle.js'
 import type { CollectionEntry, CollectionType, Entry, FenceOptions } from './types.js'
 
-/** Which database of a store is seen, and in which form. */
+/** A database number with the encodings of its keys and values. */
 export interface View<Value, Key> {
   readonly handle: Handle
   readonly database: number

@@ -37,14 +37,14 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     this.#view = view
     const begun = this.#begin(options)
     this.ready = begun.then(() => {})
-    // The loop rejects too, and few callers look at both.
+    // Avoids an unhandled rejection: the loop throws the same error, and few callers await both.
     this.ready.catch(() => {
       this.#ended.abort()
     })
     this.#events = abortingOnReturn(this.#read(begun), this.#ended)
   }
 
-  /** What to give a later watch as `since`, so that it misses nothing that the loop has not finished. */
+  /** The position to pass as `since` to a later watch, so that it misses no event that the loop has not finished. */
   get position(): string | undefined {
     return this.#position
   }
@@ -71,7 +71,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     })
     this.#position = request.since
     const source = followChanges(handle.backend, request, signal)
-    onAbort(signal, () => void source.return().catch(() => false)) // there may be no loop to do it
+    onAbort(signal, () => void source.return().catch(() => false)) // closes the source even if nobody iterates
     // With a position, nothing can be missed, and the first event may be seconds away.
     if (request.since !== undefined && request.since !== 'start') return { request, source, first: undefined }
     const first = await source.next()

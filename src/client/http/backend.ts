@@ -26,13 +26,13 @@ import type { QueryField } from './json.js'
 import { ServerEventParser } from './server-events.js'
 import type { ServerEvent } from './server-events.js'
 
-/** The longest that a node allows. A clear is not tried again, and a prefix may have many pages. */
+/** The longest deadline that a node allows. A clear is not retried, and a prefix may have many pages. */
 const CLEAR_DEADLINE_MS = 60_000
-/** A node that has missed two marks or signs of life is frozen or cut off. */
+/** A node that has missed two marks or keep-alives is frozen or isolated. */
 const SILENCE_FACTOR = 2.5
-/** A node sends a mark at least this often. */
+/** A node sends a `mark` event on each watch at least this often. */
 const MARK_MS_MAX = 10_000
-/** A subscription gets a sign of life at least this often. */
+/** A subscription gets a keep-alive at least this often. */
 const KEEP_ALIVE_MS_MAX = 5000
 /** For how long a node may wait for the others to confirm a subscription. */
 const CONFIRM_MS_MAX = 2000
@@ -48,9 +48,12 @@ const IS_BROWSER = 'document' in globalThis || 'importScripts' in globalThis
 /** The watches and subscriptions of all databases of this page. */
 const browserStreams = new Set<Request>()
 
-/** A cluster, over HTTP (`DESIGN.md`). It connects with its first request, and again after `close`. */
+/**
+ * The `Backend` for a remote cluster, over HTTP (`DESIGN.md`). It connects with its first request, and again after
+ * `close`.
+ */
 export class HttpBackend implements Backend {
-  /** For requests that a `Backend` does not have. */
+  /** Exposed for requests that the `Backend` interface does not cover. */
   readonly nodes: Nodes
   readonly #joiner: Joiner
 
@@ -106,7 +109,7 @@ export class HttpBackend implements Backend {
 
   async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<StoreEvent, void> {
     let position = request.since
-    /** Why the node has ended the watch. It then ends its answer too. */
+    /** The error with which the node ended the watch. The response ends after it. */
     let ending: Error | undefined
     for await (const events of this.#events(watchRequestOf(request), MARK_MS_MAX, signal)) {
       for (const { name, id, data } of events) {
@@ -214,7 +217,7 @@ export class HttpBackend implements Backend {
 }
 
 function watchRequestOf({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): Request {
-  // The answer begins only with its first event, which comes at once unless the watch continues an earlier one.
+  // The response begins only with its first event, which comes at once unless the watch continues an earlier one.
   return streamRequestOf('/v1/watch', since === undefined ? 0 : MARK_MS_MAX, [
     ['db', database],
     ...keys.map((key): QueryField => ['key', key]),

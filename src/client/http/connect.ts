@@ -20,13 +20,14 @@ import type { ClientCertificate, Fetch } from './send.js'
 /** How to reach a cluster. */
 export interface ConnectOptions {
   /**
-   * From `gokeydb token create`. By default, clients on a node's own machine need none. A function is asked before each
-   * request. Its tokens must have the same rights, because only then does the cluster recognise a repeated write.
+   * An access token from `gokeydb token create`. By default, clients on a node's own machine need none. A function is
+   * called before each request. Its tokens must have the same permissions, because only then does the cluster recognise
+   * a retried write.
    */
   readonly token?: string | (() => string | Promise<string>) | undefined
   /**
-   * For how long `connect`, and each call without a `timeout` of its own, is tried: up to 300,000 ms. For a call that
-   * waits behind thousands of others, it begins when the call is sent, as long as those get answers. Default: 15,000.
+   * The timeout of `connect`, and the default for all calls, including retries: 1 to 300,000 ms. For a call queued
+   * behind thousands of others, it starts when the call is sent, as long as the queue advances. Default: 15,000.
    */
   readonly timeout?: number | undefined
   /** Ends `connect` with the code `aborted`. It has no effect afterwards. */
@@ -36,8 +37,8 @@ export interface ConnectOptions {
   /** Sends the requests. Default: `node:http` and `node:https` in Node.js, and the global `fetch` elsewhere. */
   readonly fetch?: Fetch | undefined
   /**
-   * Presented to `https://` nodes. It gives the rights of the token that its CN names, unless `token` is set too. Only
-   * in Node.js, and not with `fetch`.
+   * Presented to `https://` nodes. It gives the permissions of the token that its CN names, unless `token` is set too.
+   * Only in Node.js, and not with `fetch`.
    */
   readonly certificate?: ClientCertificate | undefined
   /** The certificates to trust instead of the system's, as PEM. Only in Node.js, and not with `fetch`. */
@@ -45,12 +46,12 @@ export interface ConnectOptions {
 }
 
 /**
- * Connects to a cluster, and resolves once a node has answered. Calls go on at other nodes if one fails. An idle
- * database does not keep the process alive.
+ * Connects to a cluster, and resolves once a node has responded. Calls fail over to other nodes. An idle database does
+ * not keep the process alive.
  *
  * In a browser, the nodes must allow the page's origin (`--origin`). Each watch, and each wait for a lock, takes one of
  * the six connections that all its tabs have to a host. So over `http://` a page's sixth watch rejects with
- * `client_limited`, and further waiters ask every few seconds instead. Over `https://` nothing is refused: stay below
+ * `client_limited`, and further waiters poll every few seconds instead. Over `https://` nothing is rejected: stay below
  * six, or use a proxy that speaks HTTP/2.
  * @param urls `http://HOST:PORT` or `https://HOST:PORT` of one or more of its nodes
  * @throws {GoKeyDbError} `unreachable` or `tls_failed` as soon as each address has failed once; `unauthorized`
@@ -63,7 +64,7 @@ export async function connect(
   const { token, fetch, certificate, ca } = given
   const signal = checkSignal(given.signal)
   if (fetch !== undefined) checkFunction('options.fetch', fetch)
-  // These two are not quoted, because they may be keys.
+  // `certificate` and `ca` are not quoted, because they may contain private keys.
   if (certificate !== undefined && !(isObject(certificate) && isPem(certificate.cert) && isPem(certificate.key)))
     throw invalidArgument('options.certificate', 'must be an object with cert and key, as strings or bytes')
   if (ca !== undefined && !isPem(ca)) throw invalidArgument('options.ca', 'must be a string or bytes')

@@ -11,12 +11,12 @@ export function originOf(text: unknown): string | undefined {
   return url !== undefined && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/` ? url.origin : undefined
 }
 
-/** Whether an entry of `/v1/members` is a node that the cluster has admitted, and has not shut out. */
+/** Whether an entry of `/v1/members` is a node that the cluster has admitted, and has not revoked. */
 export const isAdmitted = ({ memberId, revoked }: JsonObject): boolean => memberId !== null && revoked !== true
 
 /**
- * The addresses of the members, which will get the token. A client that was given an address with TLS never goes on
- * without, and a loopback address is of use only if the node that reports it is on this machine.
+ * The addresses of the members, which will get the token. A client that was given an address with TLS never falls back
+ * to plaintext, and a loopback address is of use only if the node that reports it is on this machine.
  */
 export function learnedUrls(members: readonly JsonObject[], reporterUrl: string, given: readonly string[]): string[] {
   const needsTls = [reporterUrl, ...given].some((url) => url.startsWith('https:'))

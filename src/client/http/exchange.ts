@@ -3,9 +3,9 @@ import { errorIn, retryAfterMs, unexpectedAnswer, unreachable } from './failures
 import { parseObject } from './json.js'
 import type { Incoming, Outgoing, Sender } from './send.js'
 
-/** The largest answer is a page of a few MiB, which JSON's escapes can make six times as long. */
+/** The largest response is a page of a few MiB, which JSON's escapes can make six times as long. */
 export const ANSWER_BYTES_MAX = 64 * 1024 * 1024
-/** What a proxy answers if it cannot reach a node. */
+/** The statuses with which a proxy reports that it cannot reach a node. */
 const PROXY_STATUSES: readonly number[] = [502, 503, 504]
 
 export interface Answer extends Omit<Incoming, 'body'> {
@@ -17,7 +17,7 @@ export interface Answer extends Omit<Incoming, 'body'> {
 /** One request to one node. It fails if the node is silent for too long while it is waited for. */
 export class Exchange {
   readonly url: string
-  /** In ms. */
+  /** The idle timeout, in ms. */
   silenceMsMax: number
   readonly #ended = new AbortController()
   readonly #onSilent: () => void
@@ -33,7 +33,7 @@ export class Exchange {
     this.#onSilent = onSilent
   }
 
-  /** Resolves with the status as soon as the answer begins. Then call `chunks` or `read`. */
+  /** Resolves with the status as soon as the response headers arrive. Then call `chunks` or `read`. */
   async send(sender: Sender, request: Outgoing, signal: AbortSignal | undefined): Promise<number> {
     this.#waitingSinceMs = nowMs()
     this.#checkSilence()
@@ -71,7 +71,7 @@ export class Exchange {
   }
 
   /**
-   * The whole answer.
+   * Reads the complete response.
    * @param answerCodes the codes of errors that are returned, not thrown
    */
   async read(answerCodes: readonly string[] = []): Promise<Answer> {
@@ -90,14 +90,14 @@ export class Exchange {
     if (status >= 200 && status < 300) return answer
     const error = errorIn(parseObject(body))
     if (error !== undefined && answerCodes.includes(error.code)) return answer
-    // With other statuses it is a guess, and a whole second is longer than most elections.
+    // With statuses other than 429, `Retry-After` is a guess, and a full second is longer than most elections.
     if (error !== undefined && status === 429) retryAfterMs.set(error, 1000 * Number(answer.header('retry-after')) || 0)
     if (error !== undefined) throw error
     if (PROXY_STATUSES.includes(status)) throw unreachable(this.url, new Error(`HTTP ${status}`), true)
     throw unexpectedAnswer(`HTTP ${status} from ${this.url}`, status < 500 ? 'unchanged' : 'unknown')
   }
 
-  /** Throws the error of an answer whose status should have been 200. */
+  /** Throws the error of a response whose status should have been 200. */
   async refuse(): Promise<never> {
     throw unexpectedAnswer(`HTTP ${(await this.read()).status} from ${this.url}`, 'unknown')
   }

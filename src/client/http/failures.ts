@@ -1,8 +1,8 @@
-/** The errors of requests, and what several attempts add up to. */
+/** Request errors, and the retry policy. */
 import { GoKeyDbError, isTemporary, nowMs, pauseMs, TIMEOUT_MS_MAX } from '../database/index.js'
 import type { ErrorCode, Outcome } from '../database/index.js'
 
-/** A node gets a third of the time, and at most this, so that a frozen node leaves time for others. */
+/** An attempt gets a third of the timeout, and at most this, so that a frozen node leaves time for others. */
 const ATTEMPT_MS_MAX = 5000
 
 /**
@@ -14,12 +14,12 @@ export type Effect = 'read' | 'repeatable' | 'once'
 /** The errors that came with `Retry-After`, and its time in ms. */
 export const retryAfterMs = new WeakMap<GoKeyDbError, number>()
 
-/** The attempts of one call. */
+/** Tracks the attempts of one call, and decides whether and when to retry. */
 export class Attempts {
   readonly timeoutMs: number
   /** The deadline that a node is given for one attempt, in ms. */
   readonly attemptMs: number
-  /** When the call is given up, by `nowMs`. */
+  /** The call's deadline, on the `nowMs` clock. */
   endMs: number
   readonly #effect: Effect
   #failureCount = 0
@@ -42,12 +42,13 @@ export class Attempts {
   note(error: GoKeyDbError): void {
     const raisesDoubt = error.outcome === 'unknown' && this.#effect !== 'read'
     this.#isInDoubt ||= raisesDoubt
-    // A node's refusal says more than a failed connection.
+    // A node's error is more informative than a connection failure.
     if (this.#reason === undefined || raisesDoubt || error.code !== 'unreachable') this.#reason = error
   }
 
   /**
-   * Notes a failure, and decides what follows. If no node has ever answered, one round is enough: the address is wrong.
+   * Records a failure, and decides whether to retry. If no node has ever responded, one round is enough: the address is
+   * wrong.
    * @returns the pause before the next attempt in ms, which is 0 within a round, or undefined if there is no next one
    */
   failed(error: GoKeyDbError, nodes: { readonly count: number; readonly hasAnswered: boolean }): number | undefined {
@@ -60,7 +61,7 @@ export class Attempts {
     return isRoundOver ? Math.min(leftMs, (retryAfterMs.get(error) ?? 0) + pauseMs(rounds)) : 0
   }
 
-  /** The error of the whole call. */
+  /** The final error of the call, over all attempts. */
   error(nodeCount: number): GoKeyDbError {
     const { code, message, cause } = this.#reason ?? {
       code: 'overloaded',
@@ -82,7 +83,7 @@ export type JsonObject = Readonly<Record<string, unknown>>
 export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** The error that a node has put under `error` in an answer, or undefined if there is none. */
+/** The error that a node has put under `error` in a response, or undefined if there is none. */
 export function errorIn(body: JsonObject | undefined): GoKeyDbError | undefined {
   const { code, message, outcome } = isObject(body?.['error']) ? body['error'] : {}
   if (typeof code !== 'string' || typeof message !== 'string') return undefined

@@ -1,4 +1,4 @@
-/** Joins transactions into requests to `/v1/transactions` (`DESIGN.md`, "Joined calls"). */
+/** Batches transactions into requests to `/v1/transactions` (`DESIGN.md`, "Request batching"). */
 import { TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
 import { bucketOf, databaseBucket } from '../../core/placement/key-bucket.js'
 import {
@@ -27,38 +27,40 @@ import { numberIn, parseObject, stepJson, transactionAnswerIn } from './json.js'
 const REQUEST_CALL_COUNT_MAX = 500
 /** In characters of JSON. Only a single transaction may be longer. */
 const REQUEST_LENGTH_MAX = 256 * 1024
-/** Each has a connection. Calls beyond these wait, and are joined into fewer requests. */
+/**
+ * The maximum number of requests in flight, each on its own connection. Further calls wait, and form larger batches.
+ */
 const REQUEST_COUNT_MAX = 64
-/** The calls that have been sent and are not settled. A node lets 10,000 wait by default, of all its clients. */
+/** The maximum number of calls in flight. By default, a node accepts 10,000 from all its clients together. */
 const BEGUN_COUNT_MAX = 2000
 const BEGUN_LENGTH_MAX = 8 * 1024 * 1024
-/** All calls are looked through for expired ones, but at most this often, in ms. */
+/** The minimum interval between two sweeps for timed-out calls, in ms. */
 const SWEEP_MS_MIN = 20
 const JSON_TYPE = { 'content-type': 'application/json' }
 
 interface Call {
-  /** Once a write has begun, with its slot and sequence. */
+  /** The encoded transaction. Once a write has started, it includes the idempotency slot and sequence number. */
   json: string
   readonly length: number
-  /** Those of its bucket. Undefined for a read. */
+  /** The idempotency slots of the write's bucket. Undefined for a read. */
   readonly slots: Slots | undefined
   readonly attempts: Attempts
   /** Calls of one lane can share a request. Lower ones are sent first. Odd ones are local reads. */
   readonly lane: number
-  /** With the default timeout, waiting in a queue that moves does not count. */
+  /** Whether the call has the default timeout, which does not run while the queue advances. */
   readonly isPatient: boolean
   readonly resolve: (answer: TransactionAnswer) => void
   readonly reject: (error: GoKeyDbError) => void
   stopListening: (() => void) | undefined
   hasBegun: boolean
-  /** When it is no longer sent again, by `wallMs`: the cluster forgets a write also while this machine sleeps. */
+  /** The retry deadline by `wallMs`. The cluster's idempotency record also expires while this machine sleeps. */
   wallEndMs: number
   slot: number
-  /** The request that it waits for. */
+  /** The request in flight that carries this call. */
   flight: Flight | undefined
 }
 
-/** The one that was freed last is taken first, so that the cluster has few slots to remember. */
+/** The idempotency slots of one bucket. They are reused last in, first out, so that the cluster keeps few records. */
 interface Slots {
   readonly free: number[]
   count: number
@@ -66,21 +68,24 @@ interface Slots {
 
 interface Flight {
   readonly url: string
-  /** How many calls still wait for it. */
+  /** The number of calls that still wait for this request. */
   openCount: number
-  /** Aborts when all of them have been given up. */
+  /** Aborts when all calls of this request have been abandoned. */
   readonly abandoned: AbortController
 }
 
 interface Lane {
-  /** Calls to send again. They have their places among the begun ones, so they must not wait behind new calls. */
+  /** Calls to retry. They already count as in flight, so they must not wait behind new calls. */
   readonly again: Call[]
   fresh: Call[]
-  /** Of the first call in `fresh` that has not been taken. */
+  /** The index of the first call in `fresh` that has not been taken. */
   index: number
 }
 
-/** One session. Each call has its own result, deadline and signal, and is sent again by itself. */
+/**
+ * Batches the transactions of one session into requests. Each call has its own result, deadline and signal, and is
+ * retried individually.
+ */
 export class Joiner {
   readonly #nodes: Nodes
   readonly #session = randomId()
@@ -96,7 +101,7 @@ export class Joiner {
   #isFlushDue = false
   #sweepAtMs = Infinity
   #cancelSweep = (): void => {}
-  /** Cancel the pauses before retries. */
+  /** Functions that cancel the backoff timers. */
   readonly #pauses = new Set<() => void>()
 
   constructor(nodes: Nodes) {
@@ -251,11 +256,11 @@ export class Joiner {
     }
   }
 
-  /** Resolves the calls that these lines answer. @returns those that have failed */
+  /** Resolves calls from these response lines. @returns the failed calls */
   #answer(lines: readonly string[], calls: readonly Call[], flight: Flight): Array<[Call, GoKeyDbError]> {
     const failures: Array<[Call, GoKeyDbError]> = []
     const answers = lines.filter((line) => line !== '').map((line) => parseObject(line) ?? {})
-    // An answer that is not a node's must fail before any call has left the flight.
+    // A malformed response must throw before any call is detached from the request.
     const answered = answers.map((json) => calls[numberIn(json, 'index')])
     for (const [index, json] of answers.entries()) {
       const call = answered[index]
@@ -271,7 +276,7 @@ export class Joiner {
     return failures
   }
 
-  /** Calls that have failed together pause together, so that they are joined again. */
+  /** Calls that failed together back off together, so that they are batched again. */
   #retry(failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void {
     const paused: Call[] = []
     let shortestMs = Infinity
@@ -294,7 +299,7 @@ export class Joiner {
     this.#pauses.add(cancel)
   }
 
-  /** Whether a call is still wanted. One whose time is over is rejected. */
+  /** Whether a call is still pending. Rejects the call if it has timed out. */
   #isLive(call: Call, now: number): boolean {
     if (!this.#pending.has(call)) return false
     const { attempts, flight } = call
@@ -327,7 +332,10 @@ export class Joiner {
     this.#settle(call)
   }
 
-  /** The slot of a write in doubt is free too: under a higher sequence, that write is applied once or refused. */
+  /**
+   * Frees the idempotency slot even if the write's outcome is unknown: after reuse with a higher sequence number, that
+   * write is applied once or rejected.
+   */
   #settle(call: Call): void {
     if (!this.#pending.delete(call)) return
     call.stopListening?.()
@@ -346,7 +354,7 @@ export class Joiner {
   }
 }
 
-/** The call no longer waits for its request. */
+/** Detaches a call from its request. */
 function land(call: Call): Call {
   if (call.flight !== undefined) call.flight.openCount--
   call.flight = undefined

@@ -14,7 +14,7 @@ export function parseObject(given: Bytes): JsonObject | undefined {
   }
 }
 
-/** A call takes only so many arguments. */
+/** Bytes are converted in chunks, because a function call takes a limited number of arguments. */
 const PIECE_BYTES = 8192
 
 /** One character for each byte. */
@@ -101,7 +101,7 @@ export const changeIn = (json: JsonObject): StoredChange => ({
 })
 
 /**
- * The answer of `/v1/batch`, or a line of `/v1/transactions`.
+ * Parses the response of `/v1/batch`, or a line of `/v1/transactions`.
  * @throws {GoKeyDbError} its error, unless a check failed
  */
 export function transactionAnswerIn(json: JsonObject): TransactionAnswer {

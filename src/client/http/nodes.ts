@@ -19,16 +19,16 @@ import { objectsIn, parseObject } from './json.js'
 import { senderOf } from './send.js'
 import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
 
-/** A node answers at its deadline. If it is silent for this many times as long, it is given up. */
+/** A node responds by its deadline. The client times out after this multiple of the deadline. */
 const SILENCE_FACTOR = 1.2
-/** A shorter silence, in ms, shows only that the caller was in a hurry. */
+/** A timeout below this many ms is too short to show that the node is frozen. */
 const FROZEN_MS_MIN = 1000
-/** A request that its caller gives up after fewer ms says nothing about its node. */
+/** A request that its caller aborts after fewer ms says nothing about its node. */
 const SLOW_MS_MIN = 50
-/** For how long a node that did not answer is passed over, in ms. */
+/** How long an unresponsive node is skipped, in ms. */
 const avoidances = doubling(2000, 60_000)
 /**
- * The members are read again with the first request after this many ms, and after the second of these if a node fails.
+ * The first request after this many ms refreshes the member list. The next constant applies after a node has failed.
  */
 const LEARN_EVERY_MS = 30_000
 const LEARN_EVERY_MS_MIN = 1000
@@ -37,9 +37,9 @@ const MEMBERS = { method: 'GET', path: '/v1/members', effect: 'read', deadlineMs
 export interface NodesOptions extends SenderOptions {
   /** At least one `http://HOST:PORT` or `https://HOST:PORT`, of nodes of one cluster. */
   readonly urls: readonly string[]
-  /** A function is asked before each request. */
+  /** The access token, or a function that is called before each request. */
   readonly token?: string | (() => string | Promise<string>) | undefined
-  /** For how long a request is tried by default, in ms. */
+  /** The default timeout of a request, including retries, in ms. */
   readonly timeoutMs?: number | undefined
   /** Whether the addresses of the other members are learned. Default: false. */
   readonly discover?: boolean | undefined
@@ -47,9 +47,9 @@ export interface NodesOptions extends SenderOptions {
 
 export interface Request extends Outgoing {
   readonly effect: Effect
-  /** The codes of errors that are returned as answers, not thrown. */
+  /** The codes of errors that are returned as responses, not thrown. */
   readonly answerCodes?: readonly string[]
-  /** Finds an error in a successful answer, with which the attempt then fails. */
+  /** Finds an error in a successful response, with which the attempt then fails. */
   readonly failureIn?: (answer: Answer) => GoKeyDbError | undefined
   /** For how long the node may hold the request back on purpose, in ms. */
   readonly waitMs?: number
@@ -65,9 +65,9 @@ export interface Request extends Outgoing {
 export interface Node {
   readonly url: string
   readonly avoidance: Backoff
-  /** Its watches and subscriptions, which are ended when another request finds it frozen. */
+  /** The node's watches and subscriptions, which are ended when another request finds it frozen. */
   readonly streams: Set<Exchange>
-  /** When it last listed the members, which for a learned address also shows that it leads to this cluster. */
+  /** When the node last listed the members, which for a learned address also shows that it leads to this cluster. */
   learnedAtMs: number
   learning: Promise<void> | undefined
   hasFailed: boolean
@@ -89,7 +89,7 @@ export class Nodes {
   readonly #token: NodesOptions['token']
   readonly #discovers: boolean
   readonly #sender: Sender
-  /** The given ones, then the learned ones. */
+  /** The configured nodes, then the discovered ones. */
   #nodes: readonly Node[]
   #current: Node
   /** The peer ids of the members. */
@@ -132,7 +132,8 @@ export class Nodes {
   }
 
   /**
-   * @throws {GoKeyDbError} if the request is refused, if the time is over, or at once if no node has ever been reached
+   * Sends a request, with retries and failover.
+   * @throws {GoKeyDbError} if the request is rejected, on timeout, or at once if no node has ever been reached
    */
   ask(request: Request, options: RequestOptions = {}): Promise<Answer> {
     return this.#failOver(request, options, async (node, { attemptMs, isInDoubt }) => {
@@ -149,8 +150,8 @@ export class Nodes {
   }
 
   /**
-   * Like `ask`, for an answer without an end. It fails if the node is silent for `silenceMs`. If the node ends it, the
-   * next request goes to another.
+   * Like `ask`, for a streaming response. It fails if the node is silent for `silenceMs`. If the node ends it, the next
+   * request goes to another.
    */
   async *stream(request: Request, silenceMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
     const [node, exchange] = await this.#failOver(request, { signal }, async (each, { attemptMs }) => {
@@ -170,7 +171,7 @@ export class Nodes {
   }
 
   /**
-   * Sends a request once, to the current node, and returns as soon as an answer with any status begins. Only `signal`
+   * Sends a request once, to the current node, and returns as soon as a response with any status begins. Only `signal`
    * ends the wait.
    * @throws {GoKeyDbError} `unreachable` or `tls_failed`, with the system's error as its cause
    */
@@ -183,8 +184,8 @@ export class Nodes {
   }
 
   /**
-   * One attempt, until its answer begins. Tell `succeeded` or `failed` how it ends.
-   * @param status if the answer has another, its error is thrown
+   * Makes one attempt, up to the response headers. Report its end with `succeeded` or `failed`.
+   * @param status the expected status; with any other, the response's error is thrown
    */
   async open(
     node: Node,
@@ -207,20 +208,19 @@ export class Nodes {
     node.avoidance.reset()
   }
 
-  /** @param error a temporary one */
+  /** Records a failed attempt. @param error must be temporary */
   failed(node: Node, error: GoKeyDbError): void {
     const now = nowMs()
     node.hasFailed = true
     const isMute = error.code === 'unreachable' || error.code === 'tls_failed'
     // Requests that fail together count once.
     if (isMute && now >= node.avoidance.untilMs) node.avoidance.failed(now)
-    if (isMute && !this.#given.includes(node.url)) node.learnedAtMs = -Infinity // another may get its address
+    if (isMute && !this.#given.includes(node.url)) node.learnedAtMs = -Infinity // another node may reuse the address
     this.#moveOn(node)
   }
 
   /**
-   * A caller has given up a request. Callers who always do so before the silence is noticed must leave a frozen node
-   * too.
+   * Records an aborted request, so that callers who always abort before the timeout also fail over from a frozen node.
    */
   abandoned(node: Node, sentMs: number): void {
     if (this.#succeededAtMs < sentMs && nowMs() - sentMs >= SLOW_MS_MIN) this.#moveOn(node)
@@ -232,7 +232,7 @@ export class Nodes {
     const now = nowMs()
     const at = this.#nodes.indexOf(node)
     const others = [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, Math.max(0, at))]
-    // Once all others have failed too, an avoided node is the best hope.
+    // Once all others have failed too, an avoided node is tried again.
     const isChoosy = ++this.#failureCount <= this.#nodes.length
     const next = others.find(({ avoidance }) => !isChoosy || now >= avoidance.untilMs) ?? others[0] ?? node
     if (now > next.learnedAtMs + LEARN_EVERY_MS_MIN) next.learnedAtMs = -Infinity
@@ -304,7 +304,7 @@ export class Nodes {
 
   async #learn(node: Node, attemptMs: number): Promise<void> {
     try {
-      if (this.#given.includes(node.url)) node.learnedAtMs = nowMs() // also if it fails
+      if (this.#given.includes(node.url)) node.learnedAtMs = nowMs() // even if the request fails
       await this.#members(node, attemptMs, this.#closing.signal)
     } finally {
       node.learning = undefined

@@ -28,7 +28,7 @@ export interface Outgoing {
   readonly body?: string | Uint8Array<ArrayBuffer> | undefined
 }
 
-/** An answer that has begun. */
+/** A response whose headers have arrived. */
 export interface Incoming {
   readonly status: number
   /** @param name in lower case */
@@ -38,11 +38,11 @@ export interface Incoming {
 
 export interface Sender {
   /**
-   * Only the signal ends the wait, for the answer and for its body.
+   * Only the signal ends the wait, for the response and for its body.
    * @throws {GoKeyDbError} `unreachable` or `tls_failed`, with the system's error as its cause
    */
   send(url: string, request: Outgoing, signal: AbortSignal): Promise<Incoming>
-  /** Closes the connections that it has. */
+  /** Closes all open connections. */
   close(): void
 }
 
@@ -51,7 +51,7 @@ export interface Sender {
  * outcome.
  */
 const IDLE_MS_MAX = 4000
-/** What the `fetch` of Node.js and of Bun say if no connection was made. Browsers do not tell. */
+/** The error codes of `fetch` in Node.js and Bun if no connection was made. Browsers do not tell. */
 const UNCONNECTED_CODES = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT', 'ConnectionRefused']
 
 const { process: host } = globalThis as { readonly process?: Partial<NodeJS.Process> }
@@ -85,7 +85,7 @@ export function certificateProblemOf({ cert, key }: ClientCertificate): string |
   const { createPrivateKey, X509Certificate } = process.getBuiltinModule('node:crypto')
   let problem = 'the client certificate is not PEM; it needs a line "-----BEGIN CERTIFICATE-----"'
   try {
-    // From bytes it would also take DER, which node:tls does not.
+    // Passes a string, because from bytes `X509Certificate` would also accept DER, which node:tls does not.
     const certificate = new X509Certificate(pemOf(cert))
     problem =
       'the key of the client certificate is not PEM, or needs a passphrase; "openssl pkey -in FILE" prints it without one'

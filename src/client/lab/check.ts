@@ -8,17 +8,17 @@ import type { CheckReport, LabNodeState } from './report.js'
 const TICK_MS = 25
 /** A key that the check could not delete expires after this time. */
 export const TTL_MS = 600_000
-/** A key that is this old is no longer judged, because it may expire before a read is answered. */
+/** A key that is this old is no longer verified, because it may expire before a read is served. */
 const JUDGED_MS_MAX = TTL_MS - 60_000
 /**
- * A write is read again when it is this old, and its node has had no fault for as long: a refused write might appear
+ * A write is read again when it is this old, and its node has had no fault for as long: a rejected write might appear
  * when the node is back.
  */
 export const SETTLE_MS = 5000
 const AUDIT_EVERY_MS = 500
 /** The limit of a batch. */
 const AUDIT_KEYS_MAX = 128
-/** Failed writes are tried again, to measure the pause. The oldest ones are enough for that. */
+/** The maximum number of failed writes that are retried to measure the outage. The oldest ones suffice. */
 const RETRYING_MAX = 8
 const RETRY_AFTER_MS = 100
 /** How long a stopping check tries to read its last writes. */
@@ -38,7 +38,7 @@ interface Entry extends Write {
 }
 
 /**
- * A workload through all nodes, also the frozen and the cut off ones, whose answers a `Ledger` judges (`DESIGN.md`,
+ * A workload through all nodes, also the frozen and the isolated ones, whose responses `Ledger` verifies (`DESIGN.md`,
  * "The check").
  */
 export class Check {
@@ -189,7 +189,7 @@ export class Check {
     return due
   }
 
-  /** Judges the keys that can be read, and deletes them. @returns how many that were */
+  /** Verifies and deletes the keys that can be read. @returns their number */
   async #readAgain(entries: readonly Entry[]): Promise<number> {
     const node = this.#nextSoundNode()
     const answers = await this.#world.client.getMany(

@@ -4,17 +4,13 @@ import { text } from 'node:stream/consumers'
 import { errorIn, isObject, parseObject } from '../http/index.js'
 import type { WriteOutcome } from './ledger.js'
 
-/** The deadline that a node is given. It is short, so that a node without a quorum is seen to refuse. */
+/** The deadline that a node is given. It is short, so that a node without a quorum is seen to reject requests. */
 const DEADLINE_MS = 2000
-/**
- * A node that is silent for this long is given up. A frozen one therefore has the requests of the last seconds waiting
- * when it thaws.
- */
+/** The client-side timeout. A frozen node therefore has the requests of the last seconds waiting when it thaws. */
 const SILENCE_MS = 3000
 
 /**
- * What a key was found to hold; `value` is undefined if there is no such key. Undefined stands for a read without an
- * answer.
+ * The result of a read; `value` is undefined if there is no such key. Undefined stands for a read without a response.
  */
 export type Found = { readonly value: string | undefined } | undefined
 
@@ -40,7 +36,7 @@ export interface Door {
 
 type Reply = { readonly status: number; readonly body: string } | 'unsent' | 'unanswered'
 
-/** Not `Client`, whose retries and failover would hide the very answers that are to be judged. */
+/** A minimal HTTP client. The library's retries and failover would hide the responses that have to be verified. */
 export class HttpClusterClient implements ClusterClient {
   readonly #doorOf: (node: string) => Promise<Door | undefined>
   readonly #agent = new Agent({ keepAlive: true })
@@ -48,7 +44,7 @@ export class HttpClusterClient implements ClusterClient {
   readonly #tlsAgent = new TlsAgent({ keepAlive: true, rejectUnauthorized: false })
   #isClosed = false
 
-  /** @param doorOf undefined if the node cannot be asked; must not reject */
+  /** @param doorOf resolves to undefined if the node is unavailable; must not reject */
   constructor(doorOf: (node: string) => Promise<Door | undefined>) {
     this.#doorOf = doorOf
   }

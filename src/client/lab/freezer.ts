@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 
-/** Its input ends when the supervisor is gone, however that happened. */
+/**
+ * The guard process's script. Its stdin closes when the supervisor exits for any reason, and it then thaws the node.
+ */
 const GUARD = 'process.stdin.on("close", () => { process.kill(Number(process.argv[1]), "SIGCONT") }).resume()'
 
 /**

@@ -11,11 +11,11 @@ import { scenarioProblem, scenarioYaml } from './scenario.js'
 import type { Layout } from './scenario.js'
 
 /**
- * How long the node that a client talks to is killed or frozen by default. The client could not ask that node for the
- * repair.
+ * How long the node that a client talks to is killed or frozen by default. The client could not request the repair
+ * through that node.
  */
 export const OWN_FAULT_MS = 5000
-/** How long such a fault waits for the node to pass the answer on. */
+/** How long a fault of the relaying node is delayed, so that the node can deliver the response first. */
 export const DELIVERY_MS_MAX = 1000
 /** The check stops when no client has called the lab for this long. */
 export const UNWATCHED_MS_MAX = 30_000
@@ -28,7 +28,7 @@ const STATE_BY_KIND = { kill: 'killed', freeze: 'frozen', cut: 'cut' } as const
 const BEGUN = { kill: 'is killed', freeze: 'is frozen', cut: 'is cut off' } as const
 const ENDED = { kill: 'is started again', freeze: 'is thawed', cut: 'is reconnected' } as const
 
-/** `running`: its ports listen. */
+/** `running` means that the node's ports are listening. */
 export type ProcessState = Extract<LabNodeState, 'starting' | 'running' | 'stopped' | 'by_hand'>
 
 /** The nodes' processes, by name. */
@@ -58,14 +58,14 @@ type Entry = { -readonly [Field in keyof Fault]: Fault[Field] }
 interface Lasting {
   readonly fault: Entry
   timer: Timer | undefined
-  /** Set until the process is hit: the call whose answer it has to pass on first. */
+  /** Until the fault is injected: the id of the call whose response the node must deliver first. */
   awaitedId: number | undefined
 }
 
 const refused = (reason: string): KvErrorDetail => ({ code: 'change_refused', reason })
 
 /**
- * The supervisor's side of the fault lab: it answers the calls that nodes relay, and remembers what was done
+ * The supervisor's side of the fault lab: it serves the calls that nodes relay, and remembers what was done
  * (`DESIGN.md`).
  */
 export class Lab {
@@ -268,8 +268,8 @@ export class Lab {
   }
 
   /**
-   * A pause counts for the fault that began or ended last before it, among those that last, or that the check has seen
-   * and have just ended.
+   * Attributes a write outage to the fault that most recently began or ended before it. Candidates are active faults,
+   * and those that the check has seen and that have just ended.
    */
   #notePause(sinceMs: number): void {
     const beganMs = sinceMs - this.#startMs

@@ -8,15 +8,15 @@ export type WriteOutcome = 'acknowledged' | 'refused' | 'unknown'
 export interface Write {
   readonly key: string
   readonly value: string
-  /** The node that it was sent to. */
+  /** The node that the write was sent to. */
   readonly node: string
   readonly outcome: WriteOutcome
 }
 
 /**
- * Judges the answers of the check. Each key is written once, so no later write can hide a lost one, and no order of
- * writes has to be searched. A read must begin after its write has ended, and end before the key is deleted. `found` is
- * the value that it got, or undefined for "no such key".
+ * Verifies the responses to the lab's workload. Each key is written once, so no later write can hide a lost one, and no
+ * order of writes has to be searched. A read must begin after its write has ended, and end before the key is deleted.
+ * `found` is the value that it got, or undefined for "no such key".
  */
 export class Ledger {
   readonly #counts = {

@@ -1,14 +1,14 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import type { FaultKind, LabReport } from './report.js'
 
-/** What a client asks of the lab. */
+/** A client's request to the lab. */
 export type LabCall =
   | { readonly do: 'report' }
   | { readonly do: 'fault'; readonly kind: FaultKind; readonly node: string; readonly forMs: number | undefined }
-  /** Without a node: all of them. */
+  /** Without `node`, repairs all nodes. */
   | { readonly do: 'repair'; readonly node: string | undefined }
   | { readonly do: 'start-check' | 'stop-check' | 'clear' }
-  /** `partitions` is their present number, if the node knows it. */
+  /** `partitions` is the current partition count, if the node knows it. */
   | { readonly do: 'scenario'; readonly partitions: number | undefined }
 
 export type LabAnswer =
@@ -24,7 +24,7 @@ export type ToNode =
 
 export type ToSupervisor =
   | { readonly lab: 'call'; readonly id: number; readonly call: LabCall }
-  /** The answer to a call that caused a fault has been written to the client's socket. */
+  /** The response to a call that caused a fault has been written to the client's socket. */
   | { readonly lab: 'delivered'; readonly id: number }
 
 /** Both ends of the channel are this program, so the field `lab` is proof enough. */

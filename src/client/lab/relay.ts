@@ -1,7 +1,7 @@
 import { isLabMessage } from './messages.js'
 import type { LabAnswer, LabCall, ToNode, ToSupervisor } from './messages.js'
 
-/** Calls that may wait for the supervisor, which answers at once unless it is suspended (Ctrl-Z). */
+/** The maximum number of pending calls to the supervisor, which responds at once unless it is suspended (Ctrl-Z). */
 const CALLS_MAX = 64
 const ANSWER_MS_MAX = 5000
 
@@ -25,7 +25,7 @@ export interface Channel {
  * such a channel too.
  */
 export class LabRelay {
-  /** Called when the lab cuts this node off, and when it reconnects it. */
+  /** Called when the lab isolates this node, and when it reconnects it. */
   onCut: (isCut: boolean) => void = () => {}
   readonly #channel: Channel
   readonly #waiting = new Map<number, (answer: LabAnswer) => void>()
@@ -44,7 +44,7 @@ export class LabRelay {
     return this.#isAvailable
   }
 
-  /** Only if `isAvailable`. `give` is called once. */
+  /** Relays a call to the supervisor. Requires `isAvailable`. `give` is called once. */
   call(call: LabCall, give: (answer: LabAnswer) => void): void {
     if (this.#waiting.size >= CALLS_MAX) return give(OVERLOADED)
     const id = ++this.#lastId
@@ -55,7 +55,7 @@ export class LabRelay {
       clearTimeout(timer)
       this.#waiting.delete(id)
       give(answer)
-      // The answer is in the socket by the next turn of the event loop.
+      // The response is in the socket by the next turn of the event loop.
       if (call.do === 'fault')
         setImmediate(() => {
           this.#channel.send({ lab: 'delivered', id })

@@ -8,9 +8,9 @@ export interface Fault {
   readonly kind: FaultKind
   readonly node: string
   readonly atMs: number
-  /** When it ended, or null while it lasts. */
+  /** When the fault ended, or null while it is active. */
   readonly endedAtMs: number | null
-  /** When it ends by itself, or null if it lasts until it is repaired. */
+  /** When the fault ends by itself, or null if it lasts until it is repaired. */
   readonly dueAtMs: number | null
   /**
    * The longest that a write through the other nodes took, with its retries, in ms. Null if the check has measured
@@ -23,7 +23,7 @@ export interface Fault {
 export type LabNodeState = 'running' | 'starting' | 'killed' | 'frozen' | 'cut' | 'stopped' | 'by_hand'
 
 /**
- * `lost`: an acknowledged write is gone. `stale`: a read missed an earlier write. `phantom`: a write that was refused
+ * `lost`: an acknowledged write is gone. `stale`: a read missed an earlier write. `phantom`: a write that was rejected
  * has taken effect.
  */
 export type ViolationKind = 'lost' | 'stale' | 'phantom'
@@ -33,9 +33,9 @@ export interface CheckCounts {
   readonly acknowledged: number
   readonly refused: number
   readonly unknown: number
-  /** Answered reads of a write that was acknowledged just before. */
+  /** Completed reads of a write that was acknowledged just before. */
   readonly reads: number
-  /** Acknowledged writes that were found again, and refused ones that were not, some seconds later. */
+  /** Acknowledged writes that were found again, and rejected ones that were not, some seconds later. */
   readonly foundAgain: number
   readonly stayedAbsent: number
   /** Writes that could not be read again before the check ended or their keys expired. */
@@ -46,7 +46,7 @@ export interface CheckCounts {
 }
 
 export interface CheckReport extends CheckCounts {
-  /** `finishing`: it reads its last writes again, and deletes its keys. */
+  /** `finishing`: the check reads its last writes again, and deletes its keys. */
   readonly state: 'running' | 'finishing' | 'stopped'
   /** All keys of the check begin with this. */
   readonly prefix: string
@@ -54,7 +54,7 @@ export interface CheckReport extends CheckCounts {
 
 export interface LabReport {
   readonly available: true
-  /** The node that answers. */
+  /** The responding node. */
   readonly node: string
   readonly nowMs: number
   /** How long a kill or a freeze of `node` lasts if no duration is given. */
@@ -65,9 +65,9 @@ export interface LabReport {
   readonly faults: readonly Fault[]
   /** The running check or the last one. */
   readonly check: CheckReport | null
-  /** Why `GET /v1/lab/scenario` would be refused, or null. */
+  /** Why `GET /v1/lab/scenario` would be rejected, or null. */
   readonly scenarioProblem: string | null
 }
 
-/** `GET /v1/lab`. It is no error if there is no lab for this client, so that a page can ask. */
+/** `GET /v1/lab`. It is no error if there is no lab for this client, so that the web UI can probe for one. */
 export type LabStatus = LabReport | { readonly available: false; readonly reason: 'not_local' | 'needs_admin' }

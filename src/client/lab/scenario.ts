@@ -5,19 +5,22 @@ const NODES_MAX = 16
 const FIRST_STEP_MS = 2000
 /** The longest time between two steps while no fault lasts. It is also what follows the last step. */
 export const IDLE_MS_MAX = 5000
-/** The same while a fault lasts: long enough for every election, and for a silent member to be declared dead. */
+/**
+ * The longest time between two steps during a fault: long enough for every election, and for a silent member to be
+ * declared dead.
+ */
 export const FAULTY_MS_MAX = 30_000
 
 /** A cluster as its configuration file describes it. */
 export interface Layout {
   readonly names: readonly string[]
   readonly partitions: number
-  /** Each with its preferred master first. Undefined if the coordinator places `replicas` copies. */
+  /** The replica groups, each with its preferred master first. Undefined if the coordinator places the replicas. */
   readonly groups: ReadonlyArray<readonly string[]> | undefined
   readonly replicas: number
 }
 
-/** Why there is no scenario, or undefined. */
+/** Why no scenario can be generated, or undefined if one can. */
 export function scenarioProblem({ names }: Layout, faults: readonly Fault[]): string | undefined {
   if (names.length > NODES_MAX)
     return `the simulator runs at most ${NODES_MAX} nodes, and this cluster has ${names.length}`
@@ -31,7 +34,7 @@ interface Event {
 }
 
 /**
- * The faults as a file for `gokeydb sim --scenario`. Those that still last end after the last step. Only if there is no
+ * The faults as a file for `gokeydb sim --scenario`. Active faults end after the last step. Only if there is no
  * `scenarioProblem`.
  */
 export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: number): string {
@@ -59,7 +62,7 @@ export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: nu
     '  Saved from the fault lab of "gokeydb local". Long times between steps are shortened.',
     ...(renamed.length === 0 ? [] : [`  The simulator numbers its nodes: ${renamed.join(', ')}.`]),
     `nodes: ${names.length}`,
-    `partitions: ${2 ** Math.floor(Math.log2(partitions))}`, // a running plan has numbers in between
+    `partitions: ${2 ** Math.floor(Math.log2(partitions))}`, // not a power of two while scaling
     groups === undefined
       ? `replicas: ${replicas}`
       : `groups: [${groups.map((group) => `[${group.map(simulated).join(', ')}]`).join(', ')}]`,

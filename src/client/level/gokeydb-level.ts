@@ -13,7 +13,7 @@ export interface GoKeyDbLevelOptions<K, V>
   extends AbstractDatabaseOptions<K, V>, Pick<ConnectOptions, 'token' | 'certificate' | 'ca'> {
   /** `http://HOST:PORT` or `https://HOST:PORT` of one or more nodes of one cluster. No others are used. */
   readonly urls: readonly string[]
-  /** For how long each request is tried, in ms. Default 15 s. */
+  /** The timeout of each request, including retries, in ms. Default: 15,000. */
   readonly timeoutMs?: number | undefined
   /** 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
   readonly database: number
@@ -57,7 +57,10 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   /** The requests that `close` waits for. */
   readonly #running = new Set<Promise<unknown>>()
 
-  /** @throws {TypeError} if `database` is wrong, and a `GoKeyDbError` if `urls`, `token`, `certificate` or `ca` is */
+  /**
+   * @throws {TypeError} if `database` is not an integer from 1 to 65,535
+   * @throws {GoKeyDbError} if `urls`, `token`, `certificate` or `ca` is invalid
+   */
   constructor({
     urls,
     token,
@@ -152,7 +155,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
     return results
   }
 
-  /** Reads keys in one transaction, or in halves if their values are too large for one answer. */
+  /** Reads keys in one transaction, or in halves if their values are too large for one response. */
   async #read(keys: readonly Buffer[]): Promise<readonly OperationResult[]> {
     try {
       const answer = await this.#backend.transact({

@@ -30,7 +30,7 @@ export function scanOf(
     return key === undefined ? undefined : { key: storedKeyOf(key), isIncluded: included !== undefined }
   }
   const [lower, upper] = [bound(gte, gt), bound(lte, lt)]
-  // The store would refuse this range.
+  // The store would reject an inverted range.
   const isEmpty = lower !== undefined && upper !== undefined && Buffer.compare(lower.key, upper.key) > 0
   return {
     database,

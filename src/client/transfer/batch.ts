@@ -10,7 +10,7 @@ import {
 } from '../../../protocols/kv/index.js'
 import type { CollectionType, Element, Part } from '../../../protocols/kv/index.js'
 
-/** Why something of a source cannot be taken: the code in `--json`, and the words of the summary. */
+/** The reasons for rejecting a source's record: the code in `--json`, and the words of the summary. */
 export const REASONS = {
   value_too_large: 'with a value above 1 MiB',
   key_too_large: 'with a key above 1 KiB',
@@ -25,7 +25,7 @@ export const REASONS = {
 
 export type Reason = keyof typeof REASONS
 
-/** Where something is in its source. A malformed line has no key. */
+/** The location of a record in its source. A malformed line has no key. */
 export interface Place {
   readonly line?: number | undefined
   readonly database?: number
@@ -42,12 +42,12 @@ export interface Entry {
   readonly database: number
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** In ms since 1970. */
+  /** Unix time in ms. */
   readonly expiresAtMs: number | undefined
   readonly part?: Part
 }
 
-/** Some elements of a collection, or all. The expiry of the last ones counts. */
+/** A run of a collection's elements. The expiry of the last run applies. */
 export interface Elements extends Omit<Entry, 'value' | 'part'> {
   readonly type: CollectionType
   readonly elements: readonly Element[]
@@ -74,7 +74,7 @@ export function prefixEnd(prefix: Buffer): Buffer | undefined {
   return last < 0 ? undefined : Buffer.concat([prefix.subarray(0, last), Buffer.of(prefix.readUInt8(last) + 1)])
 }
 
-/** What a source has read in one step. The limits of the store are checked here, for all sources. */
+/** The entries that a source has read in one step. The limits of the store are checked here, for all sources. */
 export class Batch {
   readonly entries: Entry[] = []
   readonly refusals: Refusal[] = []
@@ -90,12 +90,12 @@ export class Batch {
     this.#selection = selection
   }
 
-  /** Takes an entry, refuses it, or passes over it if it is not selected. */
+  /** Accepts or rejects an entry, or skips it if it is not selected. */
   add(entry: Entry, line?: number): void {
     const { key, value, expiresAtMs } = entry
     if (!this.admits(entry, value.length, line)) return
     const { database = entry.database } = this.#selection
-    // The store cuts a client's expiry to its last time too.
+    // Clamps the expiry to the maximum time, as the store does for any client.
     this.entries.push({ database, key, value, expiresAtMs: expiresAtMs && Math.min(expiresAtMs, TIME_MS_MAX) })
   }
 
@@ -112,7 +112,7 @@ export class Batch {
     const expiresAtMs = given.expiresAtMs && Math.min(given.expiresAtMs, TIME_MS_MAX)
     for (let at = 0, hasPart = encoded.length > 0 || isLast; hasPart; hasPart = at < encoded.length) {
       const { text, end } = cutPart((each) => encoded[each] as string, at, encoded.length)
-      // A cluster asks only whether a part is the first.
+      // The cluster checks only whether a part is the first.
       const part = { type, number: isFirst && at === 0 ? 0 : 1, isLast: isLast && end === encoded.length }
       const value = Buffer.from(part.isLast && history !== undefined ? text + encodeElement(history) : text, 'latin1')
       this.entries.push({ database, key, value, expiresAtMs, part })
@@ -121,7 +121,7 @@ export class Batch {
     return true
   }
 
-  /** Whether `add` would take the key with a value of this size. If a limit is the reason why not, it is refused. */
+  /** Whether `add` would take the key with a value of this size. If a limit is the reason why not, it is rejected. */
   admits({ database, key }: Pick<Entry, 'database' | 'key'>, valueBytes: number, line?: number): boolean {
     if (!hasPrefix(key, this.#selection.prefix)) return false
     const fault = faultOf(this.#selection.database ?? database, key.length, valueBytes)

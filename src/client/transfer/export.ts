@@ -21,7 +21,7 @@ type Sink = (bytes: Buffer) => Promise<void>
 export interface ExportRequest extends KeySelection {
   /** A path, or where the lines go. */
   readonly to: string | Sink
-  /** Whether the export goes on without the keys whose values the cluster has lost. Otherwise it fails. */
+  /** Whether the export skips the keys whose values the cluster has lost. Otherwise it fails. */
   readonly skipLost: boolean
 }
 

@@ -12,7 +12,7 @@ export interface ImportRequest {
 }
 
 export interface ImportResult {
-  /** The keys that could be taken. Unless it is a dry run or has failed, the next three add up to this. */
+  /** The number of accepted keys. Unless it is a dry run or has failed, the next three add up to this. */
   readonly readCount: number
   readonly writtenCount: number
   readonly keptCount: number

@@ -44,7 +44,7 @@ const SHAPES: Readonly<Record<CollectionType, string>> = {
 }
 const STREAM_ID = /^\d{1,20}-\d{1,20}$/
 const NOT_ASCII = /[\x80-\xff]/
-/** Of a character above this range, `Buffer.from` would take the low byte for base64. */
+/** For a character above Latin-1, the base64 decoder of `Buffer.from` would silently use the low byte. */
 const NOT_LATIN1 = /[\u0100-\uffff]/
 
 /** A JSON string. Bytes that are not UTF-8 are written in base64, and followed by the field that says so. */
@@ -103,7 +103,7 @@ function bytesIn(text: unknown, encoding: unknown, field: string, encodingField:
     return text.isWellFormed() ? Buffer.from(text) : `"${field}" has half of a surrogate pair, which is not UTF-8`
   if (encoding !== 'base64') return `"${encodingField}" must be "base64", or be left out`
   const bytes = Buffer.from(text, 'base64')
-  // Whatever else is not base64 is passed over, so the result is too short.
+  // The decoder skips other invalid characters, which makes the result too short.
   const isWhole = text.length % 4 === 0 && bytes.length === Buffer.byteLength(text, 'base64')
   return isWhole && !NOT_LATIN1.test(text) ? bytes : `"${field}" is not base64 with padding`
 }
@@ -135,7 +135,7 @@ const isStreamId = (value: unknown): value is string => typeof value === 'string
 
 /** A line with elements of a collection. */
 export interface CollectionLine extends Elements {
-  /** Its place among the lines of its key, from 0. */
+  /** The index of this line among those of its key, from 0. */
   readonly number: number
 }
 
@@ -165,7 +165,7 @@ function collectionIn(json: JsonObject, place: Omit<Entry, 'value'>): Collection
 
 export const NOT_JSON = 'it is not JSON'
 
-/** @returns the entry, or what is wrong with the line. That quotes no value */
+/** @returns the entry, or what is wrong with the line. The message quotes no value */
 export function entryIn(line: string): Entry | CollectionLine | string {
   let json: unknown
   try {
@@ -178,7 +178,7 @@ export function entryIn(line: string): Entry | CollectionLine | string {
   if (isCollection && !('elements' in json))
     return 'it has a "type" but no "elements"; "gokeydb export" writes them, and a scan does not'
   const fields = isCollection ? COLLECTION_FIELDS : FIELDS
-  // A misspelt "expiresAt" would make a key last for ever.
+  // Unknown fields are errors: with a misspelt "expiresAt", a key would never expire.
   for (const field in json)
     if (!fields.has(field))
       return `the field ${JSON.stringify(field.slice(0, 40))} is unknown; a line has ${[...fields].join(', ')}`

@@ -1,6 +1,7 @@
 /**
- * Founding among nodes that start alike (`FOUNDING.md`, "Nodes that start alike"). Each node tells the others its
- * `FoundStatus`, and derives all that it does from the last status of each. So a lost status only delays.
+ * Bootstrap among nodes that were started with `expect` (`BOOTSTRAP.md`, "Bootstrapping with an expected node count"). Each node sends the
+ * others its `FoundStatus`, and derives all that it does from the last status of each. So a lost status only causes a
+ * delay.
  */
 import { toClusterId, type ClusterId, type PeerId } from '../../base/index.js'
 import {
@@ -23,7 +24,7 @@ import type {
 import { memberById } from './lookup.js'
 import { foundMap } from './map.js'
 
-/** A node that has not looked around yet. It resumes no proposal: a restart withdraws it. */
+/** The initial phase, before peer discovery. No proposal is resumed, because a restart withdraws it. */
 export const NOT_GATHERED: Gathering = {
   kind: 'gathering',
   fellows: new Map(),
@@ -77,7 +78,7 @@ function withInput(phase: Gathering, input: GatheringInput): Gathering {
   return { ...phase, fellows }
 }
 
-/** What this node tells its fellows. It may be sent only when the record is durable. */
+/** The status that this node announces to its bootstrap peers. It may be sent only when the record is durable. */
 export function ownStatus(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): OwnStatus {
   const { obstacle, isStranded, isCandidate, favourite } = assess(setup, record, phase)
   return {
@@ -100,15 +101,19 @@ function gistOf(setup: FoundingSetup, record: FoundingRecord, phase: Gathering):
 }
 
 export interface Assessment {
-  /** Why this node neither proposes nor promises, by its own knowledge. Empty if nothing keeps it. */
+  /** Why this node can neither propose nor promise, based on local knowledge. Empty if nothing blocks it. */
   readonly obstacle: string
-  /** Whether this node has promised a proposer that is no longer its fellow, and so may never release it. */
+  /**
+   * Whether this node has made a promise to a proposer that is no longer a bootstrap peer, and so may never release it.
+   */
   readonly isStranded: boolean
-  /** The fellows that can promise what this node would propose, in the order of their peer ids. All of them must. */
+  /**
+   * The bootstrap peers that can accept this node's proposal, sorted by peer id. A proposal needs a promise from each.
+   */
   readonly partners: readonly Fellow[]
   /** Whether this node has all that it needs to propose. */
   readonly isCandidate: boolean
-  /** The candidate that should propose, of this node and its fellows. */
+  /** The candidate that should propose, among this node and its bootstrap peers. */
   readonly favourite: PeerId | undefined
 }
 
@@ -133,7 +138,7 @@ export function assess(setup: FoundingSetup, { promised }: FoundingRecord, phase
     ...(isCandidate ? [{ peer: setup.ownPeer, status: { isStranded } }] : []),
     ...fellows.filter(({ status }) => status.isCandidate)
   ].sort(byPeer)
-  // A cluster that may exist already goes before a new one.
+  // A cluster that may exist already takes precedence over a new one.
   const favourite = (candidates.find(({ status }) => status.isStranded) ?? candidates[0])?.peer
   return { obstacle, isStranded, partners, isCandidate, favourite }
 }
@@ -145,7 +150,7 @@ const byPeer = (a: { readonly peer: PeerId }, b: { readonly peer: PeerId }): num
 const peersOf = (setup: FoundingSetup, partners: readonly Fellow[]): ReadonlySet<PeerId | undefined> =>
   new Set([setup.ownPeer, ...partners.map(({ peer }) => peer)])
 
-/** Leaves out each fellow whose name this node or an earlier fellow has. */
+/** Drops each bootstrap peer whose name duplicates that of this node or an earlier peer. */
 export function withOwnNames({ ownName }: FoundingSetup, fellows: readonly Fellow[]): Fellow[] {
   const taken = new Set([ownName])
   return fellows.filter(({ name }) => !taken.has(name) && taken.add(name))
@@ -158,7 +163,7 @@ export function hasQuorums(map: ClusterMap, peers: ReadonlySet<PeerId | undefine
   )
 }
 
-/** A new cluster begins with all its members present, so a proposal that has lost one gives way to the next. */
+/** A new cluster begins with all its members present, so a proposal is withdrawn when one of its members is gone. */
 function isStillPossible(
   setup: FoundingSetup,
   { members }: ClusterMap,
@@ -169,7 +174,7 @@ function isStillPossible(
   return isStranded || members.every(({ peer }) => present.has(peer))
 }
 
-/** Drops the promises whose proposers have said that they will never found the cluster in that round. */
+/** Drops the promises whose proposers have said that they will never bootstrap the cluster in that round. */
 function withoutWithdrawn(record: FoundingRecord, { fellows }: Gathering): FoundingRecord {
   const { promised, ...rest } = record
   if (promised === undefined) return record
@@ -181,7 +186,7 @@ function withoutWithdrawn(record: FoundingRecord, { fellows }: Gathering): Found
   return promises.length === 0 ? { ...rest, accepted: undefined } : { ...rest, promised: { ...promised, promises } }
 }
 
-/** Promises what `proposer` proposes, unless this node is bound to another cluster or has an obstacle. */
+/** Records a promise for the proposal of `proposer`, unless this node is bound to another cluster or has a blocker. */
 function withPromise(setup: FoundingSetup, record: FoundingRecord, phase: Gathering, proposer: PeerId): FoundingRecord {
   const status = phase.fellows.get(proposer)?.status
   const map = status?.proposal

@@ -17,7 +17,7 @@ import {
 type Proposing = Extract<FoundingPhase, { readonly kind: 'proposing' }>
 type Settled = Extract<FoundingPhase, { readonly kind: 'promised' | 'joining' | 'gathering' | 'member' }>
 
-/** Whether this node will no longer propose or found a cluster as the first-listed node. */
+/** Whether this node will no longer propose or bootstrap a cluster as the first-listed node. */
 function isSettled(phase: FoundingPhase): phase is Settled {
   return phase.kind !== 'waiting' && phase.kind !== 'proposing'
 }
@@ -39,8 +39,8 @@ export function beginProposing(record: FoundingRecord, clusterId: ClusterId, now
 
 /**
  * How many of the other nodes in the configuration file have to accept the new cluster. Normally a majority is enough.
- * If a rival cluster was proposed earlier, all of them have to accept, because the rival might have been founded with
- * some of them. A node that accepts the new cluster does not belong to the rival, and never will. So once all have
+ * If a rival cluster was proposed earlier, all of them have to accept, because the rival might have been bootstrapped
+ * with some of them. A node that accepts the new cluster does not belong to the rival, and never will. So once all have
  * accepted, there is no second cluster.
  */
 export function acceptancesNeeded(setup: FoundingSetup, { accepted, contender }: FoundingRecord): number {
@@ -50,7 +50,8 @@ export function acceptancesNeeded(setup: FoundingSetup, { accepted, contender }:
 
 /**
  * Handles an input on the proposer: the first node in the configuration file, which proposes a cluster id to the others
- * and founds the cluster when enough of them have accepted. Applies only while this node can still found a cluster.
+ * and bootstraps the cluster when enough of them have accepted. Applies only while this node can still bootstrap a
+ * cluster.
  * @returns the next step, or undefined if the input has to be handled as on any other node
  */
 export function stepProposing(
@@ -82,7 +83,7 @@ export function stepProposing(
   }
 }
 
-/** Refusals that name the cluster to which the other node belongs, or which it has accepted. */
+/** Rejection codes that name the cluster to which the other node belongs, or which it has accepted. */
 const PROVING_CODES: ReadonlySet<string> = new Set(['founding_refused', 'foreign_cluster'])
 
 /**
@@ -143,8 +144,8 @@ function askAgain(setup: FoundingSetup, state: FoundingState, phase: Proposing, 
 }
 
 /**
- * Founds the cluster once all other nodes have accepted, or once enough have accepted and the grace period is over. The
- * nodes that have accepted are members in the first cluster map.
+ * Bootstraps the cluster once all other nodes have accepted, or once enough have accepted and the grace period is over.
+ * The nodes that have accepted are members in the first cluster map.
  */
 function foundOrWait(setup: FoundingSetup, state: FoundingState, phase: Proposing, nowMs: number): FoundingStep {
   const { clusterId, acceptances, majorityAtMs } = phase
@@ -172,8 +173,8 @@ function foundOrWait(setup: FoundingSetup, state: FoundingState, phase: Proposin
 
 /**
  * Records that a rival cluster exists or was proposed. This node can come across a rival after losing its disk or
- * starting too late. It joins the rival if it receives the rival's cluster map. Otherwise it founds its own cluster,
- * but not before all other nodes have accepted its proposal.
+ * starting too late. It joins the rival if it receives the rival's cluster map. Otherwise it bootstraps its own
+ * cluster, but not before all other nodes have accepted its proposal.
  */
 function contend(state: FoundingState, peer: PeerId, contender: ClusterId): FoundingStep {
   const { phase } = state
@@ -185,8 +186,8 @@ function contend(state: FoundingState, peer: PeerId, contender: ClusterId): Foun
 }
 
 /**
- * Handles a peer that has accepted a rival cluster, or belongs to one, by asking the peer to accept this node's cluster
- * in place of the rival. The peer refuses this only if it already belongs to the rival.
+ * Handles a peer that has accepted a rival cluster, or belongs to one, by proposing this node's cluster in place of the
+ * rival. The peer rejects this only if it already belongs to the rival.
  */
 function supersede(setup: FoundingSetup, state: FoundingState, peer: PeerId, accepted: ClusterId): FoundingStep {
   const {

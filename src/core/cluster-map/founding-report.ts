@@ -3,7 +3,7 @@ import { assess, expectedOf, hasQuorums, withOwnNames } from './founding-expecte
 import { acceptancesNeeded } from './founding-proposer.js'
 import type { FoundingRecord, FoundingSetup, FoundingState, Gathering } from './founding-types.js'
 
-/** Says in words how many other nodes have to accept a proposal to found the cluster: "2 of the 3 other nodes". */
+/** Says in words how many other nodes have to accept a proposal to bootstrap the cluster: "2 of the 3 other nodes". */
 function describeElectorate(setup: FoundingSetup, record: FoundingRecord): string {
   const others = setup.names.length - 1
   const needed = acceptancesNeeded(setup, record)
@@ -42,10 +42,12 @@ export function describeFounding(setup: FoundingSetup, { phase, record }: Foundi
   }
 }
 
-/** How many of the nodes that were found are named. */
+/** The most discovered nodes that a report lists by name. */
 const NAMES_SHOWN_MAX = 10
 
-/** Whom an `expecting` node has found, how many are missing, and what else keeps the cluster from being founded. */
+/**
+ * Describes which peers an `expecting` node has discovered, how many are missing, and what else blocks the bootstrap.
+ */
 function describeGathering(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): string {
   const fellows = [...phase.fellows.values()]
   const counted = withOwnNames(setup, fellows)

@@ -9,12 +9,12 @@ import type {
 import type { GivenZones } from './member-steps.js'
 
 /**
- * How a node takes part in founding a cluster (`FOUNDING.md`, "Founding"):
+ * How a node takes part in bootstrapping a cluster (`BOOTSTRAP.md`, "Bootstrap protocol"):
  * - The `first-listed` node of the configuration file proposes the cluster.
  * - The other nodes in that file are `named`, and accept the proposal.
- * - A `lone` node has no configuration file, no `join` option and no data. It founds a cluster immediately.
- * - A `joiner` was started with `join`, and never founds a cluster.
- * - An `expecting` node was started with `expect`, and founds a cluster together with others like it.
+ * - A `lone` node has no configuration file, no `join` option and no data. It bootstraps a cluster immediately.
+ * - A `joiner` was started with `join`, and never bootstraps a cluster.
+ * - An `expecting` node was started with `expect`, and bootstraps a cluster together with others like it.
  */
 export type FoundingRole = 'first-listed' | 'named' | 'lone' | 'joiner' | 'expecting'
 
@@ -23,11 +23,11 @@ export interface FoundingNode {
   readonly zones?: GivenZones | undefined
   readonly peer: PeerId
   readonly name: NodeName
-  /** The highest cluster version that it knows. */
+  /** The highest cluster version that the node knows. */
   readonly clusterVersion: number
 }
 
-/** What a node tells its fellows, apart from whom it is connected to. */
+/** The status that a node sends to its bootstrap peers, without the list of its neighbours. */
 export type OwnStatus = Omit<FoundStatus, 'kind' | 'neighbours'>
 
 /** A connected node that was started with `expect` and has no cluster either, with its last status. */
@@ -63,9 +63,9 @@ export interface FoundingSetup {
    * configuration places the replicas.
    */
   readonly replicaCount: number
-  /** The cluster version with which this node would found a cluster. Default: 1. */
+  /** The cluster version with which this node would bootstrap a cluster. Default: 1. */
   readonly clusterVersion?: number
-  /** A new random id at each start. Used if this node has not proposed or founded a cluster before. */
+  /** A new random id at each start. Used if this node has not proposed or bootstrapped a cluster before. */
   readonly freshClusterId: ClusterId
   /** Only for an `expecting` node. */
   readonly expected?: {
@@ -77,8 +77,8 @@ export interface FoundingSetup {
 }
 
 /**
- * A node's promises to the others while a cluster is founded. They are durable before a message that relies on them is
- * sent.
+ * A node's promises to the others while a cluster is bootstrapped. They are durable before a message that relies on
+ * them is sent.
  */
 export interface FoundingRecord {
   /** The only cluster id that this node ever proposes. Only set on the first-listed node. */
@@ -90,9 +90,9 @@ export interface FoundingRecord {
    */
   readonly accepted: ClusterId | undefined
   /**
-   * A rival cluster that was proposed and might have been founded. The first-listed node sets this field when it learns
-   * of a rival. Another node sets it to the cluster that it had accepted, when it accepts a different one. While this
-   * field is set, all nodes have to accept a proposal, not only a majority.
+   * A rival cluster that was proposed and might have been bootstrapped. The first-listed node sets this field when it
+   * learns of a rival. Another node sets it to the cluster that it had accepted, when it accepts a different one. While
+   * this field is set, all nodes have to accept a proposal, not only a majority.
    */
   readonly contender: ClusterId | undefined
   /** How many proposals this node has made as an `expecting` node. Absent if it has made none. */
@@ -106,7 +106,7 @@ export interface FoundingRecord {
 /** The records on disk at the start. */
 export interface FoundingStored {
   readonly record: FoundingRecord
-  /** The founded cluster whose map this node holds. */
+  /** The bootstrapped cluster whose map this node holds. */
   readonly clusterId: ClusterId | undefined
 }
 
@@ -114,7 +114,9 @@ export interface FoundingStored {
 export interface Gathering {
   readonly kind: 'gathering'
   readonly fellows: ReadonlyMap<PeerId, Fellow>
-  /** Why a cluster may exist already, as text for operators. Empty if the node has looked everywhere and found none. */
+  /**
+   * Why a cluster may exist already, as text for operators. Empty if peer discovery has finished without finding one.
+   */
   readonly obstacle: string
   /** The first map that this node proposes in `FoundingRecord.round`. Undefined once that round is withdrawn. */
   readonly proposal: ClusterMap | undefined
@@ -122,7 +124,7 @@ export interface Gathering {
 
 export type GatheringInput =
   | { readonly kind: 'status'; readonly fellow: Fellow }
-  /** A fellow has disconnected, has fallen silent, or belongs to a cluster now. */
+  /** A bootstrap peer has disconnected, become unresponsive, or joined a cluster. */
   | { readonly kind: 'absence'; readonly peer: PeerId }
   | { readonly kind: 'obstacle'; readonly obstacle: string }
 
@@ -137,13 +139,12 @@ export type FoundingPhase =
       readonly kind: 'proposing'
       readonly clusterId: ClusterId
       /**
-       * Nodes of the configuration that have sent a handshake to this process. Proposals are sent to them, and
-       * repeated.
+       * Nodes of the configuration that have sent a handshake to this process. Proposals are sent to them, and retried.
        */
       readonly introduced: ReadonlyMap<NodeName, PeerId>
       /** Nodes of the configuration that have accepted the proposal. Their acceptance is durable. */
       readonly acceptances: ReadonlyMap<NodeName, PeerId>
-      /** The zones of those that have accepted. */
+      /** The zones of the nodes that have accepted. */
       readonly zones?: ReadonlyMap<NodeName, GivenZones>
       /** For each peer that has accepted another cluster before, the id of that cluster. */
       readonly promised: ReadonlyMap<PeerId, ClusterId>
@@ -152,13 +153,13 @@ export type FoundingPhase =
       readonly askAgainAtMs: number
     }
   /**
-   * This node has accepted the proposal of cluster `clusterId`. It refuses other clusters, unless a proposal names
+   * This node has accepted the proposal of cluster `clusterId`. It rejects other clusters, unless a proposal names
    * `clusterId` in `supersedes`.
    */
   | { readonly kind: 'promised'; readonly clusterId: ClusterId }
-  /** This node will not found a cluster, and waits for the map of any existing one. */
+  /** This node will not bootstrap a cluster, and waits for the map of any existing one. */
   | { readonly kind: 'joining' }
-  /** This node holds the map of a founded cluster. */
+  /** This node holds the map of a bootstrapped cluster. */
   | { readonly kind: 'member'; readonly clusterId: ClusterId }
 
 export interface FoundingState {
@@ -207,7 +208,7 @@ export type FoundingInput =
   | { readonly kind: 'tick' }
 
 /**
- * An action that the caller has to carry out. The order matters: the message of a `send`, `announce` or `offer-map` may
+ * An action that the caller has to execute. The order matters: the message of a `send`, `announce` or `offer-map` may
  * be sent only when every `persist`, `found` and `adopt` before it is durable. If a message contains a promise, the
  * `persist` of that promise is in the same step.
  */
@@ -237,7 +238,7 @@ export interface FoundingStep {
  */
 export const FOUNDING_GRACE_MS = 1500
 /**
- * How long the first-listed node waits before it repeats unanswered proposals, in ms. A full queue might have dropped
- * them.
+ * How long the first-listed node waits before it resends unacknowledged proposals, in ms. A full queue might have
+ * dropped them.
  */
 export const PROPOSAL_RETRY_MS = 1000

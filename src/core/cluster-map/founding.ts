@@ -19,10 +19,10 @@ import { foundMap } from './map.js'
 type Input<Kind extends FoundingInput['kind']> = Extract<FoundingInput, { readonly kind: Kind }>
 
 /**
- * Founding is how the nodes listed in a configuration file agree on a cluster id and the first cluster map: the
+ * Bootstrapping is how the nodes listed in a configuration file agree on a cluster id and the first cluster map: the
  * first-listed node proposes an id, and the others accept it.
- * Returns the state in which this node starts: the node waits for a cluster to be founded, founds one, joins one, or
- * already belongs to one.
+ * Returns the state in which this node starts: the node waits for a cluster to be bootstrapped, bootstraps one, joins
+ * one, or already belongs to one.
  */
 export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowMs: number): FoundingStep {
   const { record } = stored
@@ -40,7 +40,7 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
   if (promise !== undefined && (role === 'named' || isAlone)) return at({ kind: 'promised', clusterId: promise })
   switch (role) {
     case 'expecting':
-      // A promise from a start with a configuration file still binds.
+      // A promise that was made during an earlier start with a configuration file remains binding.
       return at(
         promise === undefined || promise === record.promised?.map.clusterId
           ? NOT_GATHERED
@@ -115,7 +115,7 @@ function refuseForeign(peer: PeerId, own: ClusterId, other: ClusterId): Founding
 }
 
 /**
- * The cluster that this node belongs to or whose proposal it has accepted, if any. This node refuses the map of any
+ * The cluster that this node belongs to or whose proposal it has accepted, if any. This node rejects the map of any
  * other cluster.
  */
 function settledClusterId({ phase }: FoundingState): ClusterId | undefined {
@@ -180,7 +180,7 @@ function answerProposal(
 
 /**
  * Handles an acceptance that came too late for the peer to be in the first map. The peer gets the map, and will then
- * ask to become a member.
+ * request membership.
  */
 function answerLateAcceptance(state: FoundingState, { peer, clusterId }: Input<'acceptance'>): FoundingEffect[] {
   const { phase } = state
@@ -190,8 +190,8 @@ function answerLateAcceptance(state: FoundingState, { peer, clusterId }: Input<'
 }
 
 /**
- * Tells a peer that `clusterId`, which the peer has accepted, will never be founded. This node can be sure of that in
- * two cases: it proposed `clusterId` but belongs to another cluster, or it has founded another cluster itself.
+ * Tells a peer that `clusterId`, which the peer has accepted, will never be bootstrapped. This node can be sure of that
+ * in two cases: it proposed `clusterId` but belongs to another cluster, or it has bootstrapped another cluster itself.
  */
 function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: ClusterId): FoundingEffect[] {
   if (
@@ -211,7 +211,7 @@ function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: Clu
 }
 
 /**
- * Handles a refusal. If it says that the proposer has withdrawn the cluster id that this node accepted, this node
+ * Handles a rejection. If it says that the proposer has withdrawn the cluster id that this node accepted, this node
  * clears its acceptance.
  */
 function considerRefusal(

@@ -3,7 +3,7 @@ import type { MemberId } from '../../base/index.js'
 /** The roles of a Raft group's members. */
 export interface GroupRoles {
   readonly voters: readonly MemberId[]
-  /** They replicate the log and can serve reads, but no commit waits for them. */
+  /** Learners replicate the log and can serve reads, but no commit waits for them. */
   readonly learners: readonly MemberId[]
 }
 

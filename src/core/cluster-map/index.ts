@@ -1,6 +1,6 @@
 /**
- * The cluster map: how it is founded, the commands that change it, and lookups. One Raft group, the system partition,
- * replicates it.
+ * The cluster map: how it is bootstrapped, the commands that change it, and lookups. One Raft group, the system
+ * partition, replicates it.
  */
 export {
   FOUNDING_GRACE_MS,

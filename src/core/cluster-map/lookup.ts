@@ -103,7 +103,7 @@ export const isClosed = (map: ClusterMap | undefined): boolean => map?.admission
 const revokedOf = indexed((revoked: readonly PeerId[]): ReadonlySet<PeerId> => new Set(revoked))
 
 /**
- * Whether an operator has shut a peer out. The map still lists its member, as a lost one, until that member's copies
+ * Whether an operator has revoked a peer. The map still lists its member, as a lost one, until that member's replicas
  * are replaced.
  */
 export const isRevoked = (map: ClusterMap | undefined, peer: PeerId): boolean =>

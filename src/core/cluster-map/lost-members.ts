@@ -19,9 +19,9 @@ import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
 
 /**
  * A recovery removes permanently lost members, and raises the map's epoch (its version) by `EPOCHS_AHEAD`. The removed
- * members may in fact only be cut off, still have a quorum, and keep changing their own copy of the map. But even years
- * of changes would not raise their epoch that far. So when they reach a remaining member again, that member's map is
- * newer than theirs, and no longer lists them.
+ * members may in fact only be isolated, still have a quorum, and keep changing their own copy of the map. But even
+ * years of changes would not raise their epoch that far. So when they reach a remaining member again, that member's map
+ * is newer than theirs, and no longer lists them.
  *
  * A recovery also skips Raft terms. `EPOCHS_AHEAD` must be at least the number of terms skipped, because
  * `RemainingCopies.nextSystemTerm` uses the epoch as a stand-in for the terms of earlier recoveries.
@@ -109,7 +109,7 @@ export function replacedPlan(
 }
 
 /**
- * The members that can be given copies after the loss of `lost`: all that are not leaving or, if there are none, the
+ * The members that can be given replicas after the loss of `lost`: all that are not leaving or, if there are none, the
  * leaving ones.
  */
 export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): readonly MapMember[] {
@@ -119,14 +119,14 @@ export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): re
 }
 
 /**
- * Removes permanently lost members. Each Raft group that has no quorum without them continues from the surviving copy
- * named in `groups`, or starts empty. The lost members are ignored if they return, because the recovered groups will
- * have diverged from those members' copies. If different parts of a partition survive on different members, the
+ * Removes permanently lost members. Each Raft group that has no quorum without them continues from the surviving
+ * replica named in `groups`, or starts empty. The lost members are ignored if they return, because the recovered groups
+ * will have diverged from those members' replicas. If different parts of a partition survive on different members, the
  * partition is divided between those members, and a plan (a change of the number of partitions) later merges the parts.
  */
 export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = succeed(map, lost)
-  // Without lost members, damage on the running ones has stopped the groups.
+  // If no member is lost, the recovery is for groups that disk damage on running members has stopped.
   const isNews = ({ partition, recovery }: Recover['groups'][number]): boolean =>
     recovery.term > (partitionById(map, partition)?.recovery?.term ?? 0)
   if (lost.length > 0 ? successors.size === 0 : groups.length === 0 || !groups.every(isNews)) return unchanged(map)
@@ -144,16 +144,16 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
   const systemVoters = replaced(map.systemVoters)
   const divided = dividePartitions(map, groups)
   const partitions = divided.map((partition, index): MapPartition => {
-    // The member whose copy the group continues from is added to the desired replicas, if missing. But if the
-    // configuration file places the replicas (`PLACED_BY_FILE`), the member is not added, and later hands its copy over
-    // to the nodes that replace the lost ones.
+    // The member whose replica the group continues from is added to the desired replicas, if missing. But if the
+    // configuration file places the replicas (`PLACED_BY_FILE`), the member is not added, and later transfers its
+    // replica to the nodes that replace the lost ones.
     const recovery = recoveries.get(partition.id)
     const desired = replaced(partition.replicas)
     const ofLeft = recoveries.get(divided[index - 1]?.id ?? partition.id)
     // The partition may be in the middle of a merge into its left neighbour. That merge is dropped if the partition is
-    // recovered from a surviving copy, because the copy's log may lack the seal (the entry that closes the partition
-    // for the merge). The merge is also dropped if the left neighbour is recovered from a copy that has not yet taken
-    // over this partition's buckets (hash slots).
+    // recovered from a surviving replica, because the replica's log may lack the seal (the entry that closes the
+    // partition for the merge). The merge is also dropped if the left neighbour is recovered from a replica that has
+    // not yet taken over this partition's buckets.
     const merge =
       recovery !== undefined || (ofLeft !== undefined && (ofLeft.lastBucket ?? 0) < partition.range.last)
         ? undefined
@@ -165,7 +165,7 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
         : [recovery.member, ...desired].slice(0, PARTITION_REPLICA_COUNT_MAX)
     return { ...partition, replicas, recovery, merge }
   })
-  // The members that were leaving are needed for copies now.
+  // The leaving members are now needed to hold replicas.
   const cancelsLeaves = first.leaving || remaining.length < map.replicaCount
   const { map: recovered, outcome } = changed(
     { ...map, epoch: toEpoch(map.epoch + EPOCHS_AHEAD) },
@@ -187,8 +187,7 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
 
 /**
  * Divides partitions whose parts survive on different members. In `groups`, the entry with a partition's own id names
- * the last bucket (hash slot) that the partition keeps. The entries after it have new ids, and get the rest of the
- * buckets.
+ * the last bucket that the partition keeps. The entries after it have new ids, and get the rest of the buckets.
  */
 function dividePartitions({ partitions, partitionIdMax }: ClusterMap, groups: Recover['groups']): MapPartition[] {
   return partitions.flatMap((partition): MapPartition[] => {

@@ -36,7 +36,7 @@ const NAME_LENGTH_MAX = 64
 const EPOCH_MAX = 2 ** 52
 
 /**
- * Applies a committed command to the map. A bad command or epoch is refused, never thrown as an error, because any
+ * Applies a committed command to the map. A bad command or epoch is rejected, never thrown as an error, because any
  * member could send one.
  */
 export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
@@ -180,7 +180,7 @@ function applyPlace(
 }
 
 /**
- * A hint for refusals. A failed member counts as running until the failure detector notices, and until then it cannot
+ * A hint for rejections. A failed member counts as running until the failure detector notices, and until then it cannot
  * be declared lost.
  */
 const justFailedText = (name: string): string =>

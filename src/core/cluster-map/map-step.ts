@@ -4,7 +4,7 @@ import type { ClusterMap, RefusalCode } from '../../../protocols/cluster/index.j
 /** The effect of a command on the map. */
 export type MapOutcome =
   | 'changed'
-  /** The map is already as the command requests, for instance because the command was repeated. */
+  /** The map is already as the command requests, for instance because the command was retried. */
   | 'unchanged'
   | { readonly refused: RefusalCode; readonly reason: string }
 

@@ -26,11 +26,11 @@ export interface FoundingPlan {
   readonly clusterId: ClusterId
   readonly clusterName: string
   /**
-   * The names of the nodes (at least one), in the order of the configuration file. The first node is the founder, which
-   * creates the map.
+   * The names of the nodes (at least one), in the order of the configuration file. The first node is the bootstrap
+   * member, which creates the map.
    */
   readonly names: readonly NodeName[]
-  /** The peer ids of the nodes that have joined so far, including the founder, by name. */
+  /** The peer ids of the nodes that have joined so far, including the bootstrap member, by name. */
   readonly bound: ReadonlyMap<NodeName, PeerId>
   /** The zones of these nodes. Default: none. */
   readonly zones?: ReadonlyMap<NodeName, GivenZones | undefined>
@@ -38,8 +38,8 @@ export interface FoundingPlan {
   readonly partitionCount: number
   /**
    * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes
-   * them). Undefined if the configuration file does not say where replicas go. The founder then has the only replica of
-   * each partition until others join.
+   * them). Undefined if the configuration file does not say where replicas go. The bootstrap member then has the only
+   * replica of each partition until others join.
    */
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
   /** How many replicas of each partition the cluster maintains automatically. Ignored if `replicaSets` is given. */

@@ -13,7 +13,7 @@ export interface GivenZones {
   readonly preferredZone?: string | undefined
 }
 
-/** Only the zones that are given, as messages have them. */
+/** Picks the zone fields and omits undefined ones, as in decoded messages. */
 export const zonesOf = ({ zone, preferredZone }: GivenZones): Pick<MapMember, 'zone' | 'preferredZone'> => ({
   ...(zone === undefined ? {} : { zone }),
   ...(preferredZone === undefined ? {} : { preferredZone })

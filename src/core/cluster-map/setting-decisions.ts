@@ -42,7 +42,7 @@ export interface FileDecision {
 }
 
 /**
- * Records the file's new edits, and carries out each of its edits that is still the newest request for that setting.
+ * Records the file's new edits, and applies each of its edits that is still the newest request for that setting.
  * @param objection a reason not to begin a plan now even if the map allows it, or undefined
  */
 export function decideOnFile(
@@ -138,10 +138,10 @@ function newOutsiders(then: Outsiders, now: Outsiders): readonly NodeName[] {
 }
 
 /**
- * A cluster can be founded from a file that lists more groups (each a master and its slaves) than partitions. The
+ * A cluster can be bootstrapped from a file that lists more groups (each a master and its slaves) than partitions. The
  * cluster map omits the extra groups, so they must be taken from the file when partitions are added. Returns whether
- * this file lists the founding groups followed by such extra groups. Returns false if another placement was requested
- * since the founding, or if a node in the file's groups is leaving or has left.
+ * this file lists the initial groups followed by such extra groups. Returns false if another placement was requested
+ * since the bootstrap, or if a node in the file's groups is leaving or has left.
  */
 function completesFoundingGroups(
   map: ClusterMap,

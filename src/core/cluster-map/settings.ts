@@ -17,7 +17,7 @@ import { desiredShapeOf } from './plan-commands.js'
 
 /**
  * This file reads the cluster map's record of requests. A request is an edit of a node's configuration file, or an
- * operator's command, that asks for a value of a setting: the number of partitions, or the placement of their replicas
+ * operator's command, that specifies a value of a setting: the number of partitions, or the placement of their replicas
  * (`SETTINGS.md`, "Files and commands").
  */
 
@@ -95,7 +95,7 @@ export function placementOf(replicaCount: number, groups: ReadonlyArray<readonly
   }
 }
 
-/** The newest request for a setting, whatever came of it. */
+/** The newest request for a setting, regardless of its outcome. */
 export const newestRequest = (requests: readonly SettingRequest[], setting: SettingName): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting)
 
@@ -115,7 +115,7 @@ export const editTo = (
   requests.findLast((request) => request.setting === setting && request.source === 'file' && request.value === value)
 
 /**
- * The map's requests, updated for events that are not recorded when they happen: the founding of the cluster, and the
+ * The map's requests, updated for events that are not recorded when they happen: the bootstrap of the cluster, and the
  * cancellation of a plan (the steps towards new settings). In the returned list, the newest accepted request for each
  * setting has the value that the cluster has or is changing to.
  */
@@ -142,7 +142,7 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
 
 /**
  * Marks the requests whose plan was cancelled as `cancelled`. The exception is a request from a file edit when the
- * coordinator itself gave up on the plan: that request goes back to `waiting`.
+ * coordinator itself aborted the plan: that request goes back to `waiting`.
  */
 function withCancellation(map: ClusterMap): readonly SettingRequest[] {
   const { plan, requests = [] } = map

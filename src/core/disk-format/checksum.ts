@@ -17,7 +17,7 @@ const keyCrc = (key: Uint8Array): number =>
 
 /**
  * Returns a record as it is stored on disk: the CRC-32 of key and payload, big-endian, and then the payload. The
- * checksum is needed because LevelDB does not verify its own checksums when it reads (`docs/internals/measured.md`,
+ * checksum is needed because LevelDB does not verify its own checksums when it reads (`docs/internals/measurements.md`,
  * "LevelDB does not check what it reads"). It covers the key too, so it also detects a valid record that is stored
  * under the wrong key.
  */

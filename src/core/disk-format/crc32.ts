@@ -11,7 +11,7 @@ const timesX = (remainder: number): number => (remainder >>> 1) ^ (-(remainder &
 /**
  * CRC-32 (ISO-HDLC, as in zlib and gzip) of `bytes[start … end)`, an unsigned 32-bit integer. It detects every
  * single-bit error and every burst error of up to 32 bits, but not deliberate changes.
- * @param before the CRC of earlier bytes, so that the CRC of two buffers can be computed without joining them
+ * @param before the CRC of earlier bytes, so that the CRC of two buffers can be computed without concatenating them
  */
 export function crc32(bytes: Uint8Array, before = 0, start = 0, end = bytes.length): number {
   if (end <= start) return before // for an empty `ArrayBuffer`, node:zlib returns 0

@@ -60,7 +60,7 @@ export function decodeHistoryLabel(sequence: number, record: Uint8Array): Histor
   })
 }
 
-/** In parts, so that the disk can refer to large values where the Raft log has them. */
+/** Encodes the changes as several buffers, so that the disk can refer to large values where the Raft log has them. */
 export const encodeHistoryChanges = (sequence: number, span: ChangeSpan): Uint8Array[] =>
   encodeInParts(historyChangesKey(sequence), (writer) => {
     writeChangeSpan(writer, span)

@@ -32,7 +32,7 @@ export const KEY_PREFIX = {
   node: 0x01,
   /** The number of the newest batch (atomic, synced write). Every batch contains this record. */
   batch: 0x02,
-  /** The cluster ids that this node has proposed or accepted while a cluster was being founded. */
+  /** The cluster ids that this node has proposed or accepted while a cluster was being bootstrapped. */
   founding: 0x03,
   /** This node's copy of the cluster map. */
   map: 0x04,
@@ -49,9 +49,7 @@ export const KEY_PREFIX = {
   clusterVersion: 0x08,
   /** The buckets whose changes are kept for watches, and for how long. Missing if there are none. */
   watched: 0x09,
-  /**
-   * Up to where the database has the contents of the log's files (`src/disk/log`).
-   */
+  /** The position up to which the log's segment files are checkpointed into the database (`src/disk/log`). */
   checkpoint: 0x0a,
   /** For each bucket, when this node last read it, and whether it found a fault (`src/node/scrub`). */
   scrub: 0x0e,
@@ -89,7 +87,7 @@ export const KEY_PREFIX = {
    * `‖ bucket(2) ‖ record key`: a value with its revision. `src/core/kv/record-keys.ts` says what the record key is.
    */
   data: 0x80,
-  /** `‖ bucket(2) ‖ key`: the same, on the bucket's back side. */
+  /** `‖ bucket(2) ‖ key`: like `data`, but on the bucket's back side. */
   backData: 0x81,
   /**
    * `‖ sequence(8)`: the changes in a chunk of the history. Like clients' data, they are not read when the node starts.

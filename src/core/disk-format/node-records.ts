@@ -51,7 +51,7 @@ export interface NodeRecord {
   readonly peer: PeerId
   /** The generation (number of starts) of the process that last wrote this record. */
   readonly generation: Generation
-  /** Undefined if the node does not belong to a founded cluster yet. */
+  /** Undefined if the node does not belong to a bootstrapped cluster yet. */
   readonly clusterId: ClusterId | undefined
   /** Undefined if the node has not been admitted yet. */
   readonly memberId: MemberId | undefined
@@ -78,7 +78,7 @@ export interface NodeRecord {
   /**
    * The number of the disk's newest batch (atomic write) when the node started. Until a cluster member accepts the
    * node, the node keeps announcing this batch to its peers as its newest, even across restarts. Otherwise, a copied
-   * disk that the cluster has refused would look newer with every start. Undefined once a member has accepted the node
+   * disk that the cluster has rejected would look newer with every start. Undefined once a member has accepted the node
    * since its last start.
    */
   readonly unrecognisedSince: BatchNumber | undefined
@@ -203,13 +203,15 @@ export function encodeClusterVersion(clusterVersion: number): Buffer {
 export const decodeClusterVersion = (record: Uint8Array): number =>
   decodeWithChecksum(clusterVersionKey(), record, readOneNumber)
 
-/** The promises that this node has made to other nodes while a cluster was being founded (src/core/cluster-map). */
+/**
+ * The promises that this node has made to other nodes while a cluster was being bootstrapped (src/core/cluster-map).
+ */
 export interface FoundingRecord {
   /** The cluster id that this node has proposed. */
   readonly proposed: ClusterId | undefined
   /** The cluster id that this node has accepted. */
   readonly accepted: ClusterId | undefined
-  /** The id of another cluster that may have been founded. */
+  /** The id of another cluster that may have been bootstrapped. */
   readonly contender: ClusterId | undefined
   /** How many proposals this node has made with `--expect`. */
   readonly round?: number

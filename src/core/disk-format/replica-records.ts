@@ -108,7 +108,7 @@ export interface InstallingRecord extends LogPosition {
    * any. No other replica on this node may use these buckets until the snapshot is installed.
    */
   readonly range: BucketRange | undefined
-  /** Whether the buckets still have records of an unreadable copy, from which other members may repair theirs. */
+  /** Whether the buckets still have records of an unreadable replica, from which other members may repair theirs. */
   readonly hasRemains?: true
 }
 
@@ -199,13 +199,13 @@ export interface ReplicaStateRecord {
    */
   readonly slice: Slice | undefined
   /**
-   * With this, a start can do without the log up to `appliedIndex`, if that is damaged. `lastIndex` is where the log
-   * ended when the state was stored, and `configuration` the one at `appliedIndex`. Absent in a replica's first state.
+   * Lets a replica start even if its log is damaged up to `appliedIndex`. `lastIndex` is where the log ended when the
+   * state was stored, and `configuration` the one at `appliedIndex`. Absent in a replica's first state.
    */
   readonly log?:
     | { readonly lastIndex: LogIndex; readonly configuration: NonNullable<LogStartRecord['configuration']> }
     | undefined
-  /** The buckets in which an unfinished recovery has left out a write. Absent if there are none. */
+  /** The buckets in which an unfinished recovery has skipped a write. Absent if there are none. */
   readonly leftOutBuckets?: readonly Bucket[] | undefined
 }
 

@@ -2,9 +2,9 @@ import { BUCKET_COUNT, DecodeError } from '../../base/index.js'
 import { scrubKey } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum } from './record-codec.js'
 
-/** What a node knows about its copy of one bucket (`src/node/scrub/ledger.ts`). */
+/** The scrub status of a node's replica of one bucket (`src/node/scrub/ledger.ts`). */
 export interface ScrubMark {
-  /** When it was last read, in ms since 1970. 0 if the node has no copy. */
+  /** When the bucket was last scrubbed, as Unix time in ms. 0 if the node has no replica of it. */
   readonly timeMs: number
   readonly flags: number
 }
@@ -12,7 +12,7 @@ export interface ScrubMark {
 /** One mark for each bucket, and a last one for the records outside the buckets. */
 export const SCRUB_MARK_COUNT = BUCKET_COUNT + 1
 
-/** Equal marks that follow each other are stored once, with their number. */
+/** Encodes the marks with run-length encoding. */
 export function encodeScrubMarks(marks: readonly ScrubMark[]): Buffer {
   return encodeWithChecksum(scrubKey(), (writer) => {
     let count = 0

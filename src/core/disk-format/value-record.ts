@@ -5,7 +5,7 @@ import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifyChecksum } from '
 
 /**
  * The format byte is type tag(4 bits) ‖ layout(4 bits). A record with another layout or an unknown type was written by
- * a newer version, and is refused because it would be misread.
+ * a newer version, and is rejected because it would be misread.
  */
 const TYPE_SHIFT = 4
 const LAYOUT_MASK = 0x0f
@@ -16,11 +16,11 @@ const LAYOUT_HOLE = 2
 const EXPIRY_BYTES = 6
 const HOLE_BYTES = 8
 
-/** All that a record says, except for the bytes of its value. */
+/** A value record's metadata: everything except the value's bytes. */
 export interface RecordHead extends Omit<StoredValue, 'value'> {
   /** The checksum of the whole record, with the value. */
   readonly checksum: number
-  /** Of the value. */
+  /** The size of the value. */
   readonly sizeBytes: number
 }
 
@@ -47,7 +47,7 @@ export function encodeValueRecord(
   return fillInChecksum(key, record)
 }
 
-/** The same record in two parts, of which the second is the value itself. */
+/** Like `encodeValueRecord`, but returns two buffers: the header, and the value itself. */
 export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Array[] {
   const { value, revision, expiresAtMs, typeTag } = stored
   return extendChecksum(encodeValueRecord(key, storedValue(value.subarray(0, 0), revision, expiresAtMs, typeTag)), [
@@ -71,7 +71,8 @@ export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredVa
 }
 
 /**
- * Does not verify the checksum, so it also takes the first of `valueRecordParts`, whose value is empty.
+ * Decodes a value record. Does not verify the checksum, so it also accepts the first of `valueRecordParts`, whose value
+ * is empty.
  * @throws {DecodeError}
  */
 export function decodeValueHead(key: Uint8Array, record: Uint8Array): StoredValue {
@@ -80,7 +81,7 @@ export function decodeValueHead(key: Uint8Array, record: Uint8Array): StoredValu
 }
 
 /**
- * Encodes a hole: a record that stands for a value whose bytes are not here. It has the fields of that record, and in
+ * Encodes a hole: a placeholder record for a value whose bytes are missing. It has the original record's fields, and in
  * place of the value its size(4) ‖ checksum(4).
  */
 export function encodeHole(
@@ -100,7 +101,7 @@ export const isHole = (record: Uint8Array): boolean =>
   ((record[CHECKSUM_BYTES] ?? 0) & LAYOUT_MASK & ~LAYOUT_EXPIRING) === LAYOUT_HOLE
 
 /**
- * The head of a whole record or a hole, after verifying its checksum. For a hole, that of the record it stands for.
+ * Verifies a record's checksum and returns its header. For a hole, returns the original record's header.
  * @param restBytes only if `record` is the first of `valueRecordParts`, checked by the disk: the size of the second
  * @throws {DecodeError}
  */

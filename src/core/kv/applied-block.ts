@@ -3,10 +3,10 @@ import { compareBytes, SavedKeyCursor, storedValue, TIME_MS_MAX } from '../../..
 import { expiryRecordKey, orderValue, parseRecordKey, recordText, valueRecordKey } from './record-keys.js'
 import type { KvWrite, StoredValue } from './types.js'
 
-/** The moment at which a block is applied. */
+/** The partition's state when a block is applied. */
 interface Moment {
   readonly bucket: Bucket
-  /** That of all its changes. */
+  /** The revision of all of the block's changes. */
   readonly revision: Revision
   /** The logged time, and `CommandEntry.aheadMs`. */
   readonly timeMs: number
@@ -16,18 +16,18 @@ interface Moment {
 }
 
 /**
- * What a block has changed: its own bytes in the log entry, and the places of the keys that were written or deleted.
+ * The changes of an applied block: its bytes in the log entry, and the offsets of the keys that it wrote or deleted.
  */
 export class AppliedBlock {
   readonly bucket: Bucket
   readonly wasEmpty: boolean
-  /** Of the keys that it has written, or Infinity. */
+  /** The earliest expiry among the written keys, or Infinity. */
   earliestExpiryMs = Infinity
   readonly #moment: Moment
   readonly #cursor: SavedKeyCursor
-  /** Offsets in the block, in its order. */
+  /** The offsets of the changed keys within the block, ascending. */
   readonly #places: number[] = []
-  /** By database. */
+  /** Maps each database to the generation in which its keys were written. */
   readonly #generations = new Map<number, number>()
 
   constructor(keys: Uint8Array, moment: Moment) {
@@ -41,12 +41,12 @@ export class AppliedBlock {
     return this.#places.length
   }
 
-  /** The memory that it keeps alive. */
+  /** The bytes of memory that this object retains. */
   get sizeBytes(): number {
     return this.#cursor.bytes.length
   }
 
-  /** What a key of the block is to become. Undefined for a deletion, and if the key has expired. */
+  /** The new value of the key at the cursor. Undefined for a deletion, and if the key has expired. */
   valueOf(at: SavedKeyCursor): StoredValue | undefined {
     const { revision, timeMs, aheadMs } = this.#moment
     const expiresAtMs = at.expiresAtMs === undefined ? undefined : Math.min(TIME_MS_MAX, at.expiresAtMs + aheadMs)
@@ -62,7 +62,9 @@ export class AppliedBlock {
     if (expiresAtMs < this.earliestExpiryMs) this.earliestExpiryMs = expiresAtMs
   }
 
-  /** Undefined unless the block has changed this record. It does not search the order by expiry. */
+  /**
+   * Looks up the block's change to a record, or returns undefined if there is none. Does not search the expiry index.
+   */
   find(record: Uint8Array): { readonly value: StoredValue | undefined } | undefined {
     const parsed = parseRecordKey(record)
     if (parsed.kind !== 'value' || this.#generations.get(parsed.database) !== parsed.generation) return undefined
@@ -79,7 +81,7 @@ export class AppliedBlock {
     return undefined
   }
 
-  /** Visits each changed record once, also those in the order by expiry. An undefined `value` is a deletion. */
+  /** Visits each changed record once, also those in the expiry index. An undefined `value` is a deletion. */
   forEachRecord(visit: (record: Uint8Array, value: StoredValue | undefined) => void): void {
     const at = new SavedKeyCursor(this.#cursor.bytes)
     for (const place of this.#places) {
@@ -91,7 +93,7 @@ export class AppliedBlock {
     }
   }
 
-  /** The same, as single writes. */
+  /** Like `forEachRecord`, but yields each change as a `KvWrite`. */
   forEachWrite(visit: (write: KvWrite) => void): void {
     const { bucket } = this
     this.forEachRecord((key, value) => {

@@ -8,20 +8,20 @@ type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
 /** Database 0 has an entry for each bucket, and every other database has one. */
 const idOf = (bucket: Bucket, database: number): number => (database === 0 ? bucket : BUCKET_COUNT + database)
 
-/** What `Counts` takes from a slice, and gives back. */
+/** The fields of a `Slice` that `Counts` loads and maintains. */
 export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'catalog'>
 
 /**
- * What a partition knows about its records without reading them: its buckets, how many keys and bytes each database has
- * in them, the databases' generations, and the logged time. All of it but `expired` is replicated state.
+ * A partition's in-memory metadata: its buckets, how many keys and bytes each database has in them, the databases'
+ * generations, and the logged time. All of it but `expired` is replicated state.
  */
 export class Counts {
-  /** The logged time, in ms since 1970. It never falls. */
+  /** The logged time, as Unix time in ms. It never decreases. */
   timeMs: number
-  /** Commands that began up to this time are refused, because their sessions may be forgotten. It never falls. */
+  /** Commands that began up to this time are rejected, because their sessions may be forgotten. It never decreases. */
   forgottenMs: number
   readonly first: Bucket
-  /** Has to be told of every client's key that enters or leaves the order by expiry. */
+  /** Counts expired keys. Must be notified of every client key that enters or leaves the expiry index. */
   readonly expired: ExpiredKeys = new ExpiredKeys(this)
   /** Number of keys in each bucket, from the first bucket on. */
   readonly #keyCounts: number[]
@@ -66,7 +66,7 @@ export class Counts {
     return toBucket(this.first + this.#keyCounts.length - 1)
   }
 
-  /** All keys on the disk, also those that have ended or were cleared. */
+  /** The number of keys on disk, including expired and cleared ones. */
   get keyCount(): number {
     return this.#keyCount
   }
@@ -80,7 +80,7 @@ export class Counts {
     return this.#sizeBytes
   }
 
-  /** The bytes of the order by expiry. It is 0 exactly if nothing in the partition is going to end. */
+  /** The bytes of the expiry index. 0 if and only if nothing in the partition has an expiry. */
   get expiryBytes(): number {
     return this.#expiryBytes
   }
@@ -98,7 +98,7 @@ export class Counts {
     return this.#clearedCount
   }
 
-  /** The lists in the result are not copies: they change with this object. */
+  /** The counters as a slice. Its arrays are live views, which change with this object. */
   get slice(): CountedSlice {
     const counted = {
       range: { first: this.first, last: this.last },
@@ -113,7 +113,7 @@ export class Counts {
     }
   }
 
-  /** In the catalog's order. */
+  /** The tree counters of all buckets and databases, in catalog order. */
   get trees(): TreeCounts[] {
     return [...this.#trees.values()].sort((left, right) => left.bucket - right.bucket || left.database - right.database)
   }
@@ -143,10 +143,7 @@ export class Counts {
     return bucket >= this.first && bucket < this.first + this.#keyCounts.length
   }
 
-  /**
-   * The keys of all databases in a bucket, also those that have ended or were cleared. 0 for a bucket of another
-   * partition.
-   */
+  /** The keys of all databases in a bucket, including expired and cleared ones. 0 for a bucket of another partition. */
   keyCountIn(bucket: Bucket): number {
     return this.#keyCounts[bucket - this.first] ?? 0
   }
@@ -241,8 +238,8 @@ export class Counts {
   }
 
   /**
-   * The keys of a database in those of these buckets that the partition has. Keys that have ended, and the trees of
-   * deleted collections, are counted until they are removed.
+   * The keys of a database in those of these buckets that the partition has. Expired keys, and the trees of deleted
+   * collections, are counted until they are removed.
    */
   amountOf(database: number, { first, last }: BucketRange): Amount {
     if (database !== 0) {
@@ -263,7 +260,10 @@ export class Counts {
     return { keyCount, sizeBytes: Math.round(sizeBytes) }
   }
 
-  /** `amountOf` without the keys that `expired` knows of. That knows no buckets, so it needs all of the database's. */
+  /**
+   * Like `amountOf`, minus the keys known to have expired. `expired` does not count per bucket, so it is used only if
+   * `buckets` covers all of the database's buckets here.
+   */
   liveAmountOf(database: number, buckets: BucketRange): Amount {
     const all = this.amountOf(database, buckets)
     if (database === 0 && (buckets.first > this.first || buckets.last < this.last)) return all
@@ -301,15 +301,15 @@ export class Counts {
     return cleared
   }
 
-  /** Gives up bucket `at` and all higher ones. @returns their counts, with the same logged time */
+  /** Splits off bucket `at` and all higher ones. @returns their counts, with the same logged time */
   split(at: Bucket): CountedSlice {
     const plain = this.#plain()
     const range = { first: at, last: this.last }
     const databases = this.entries.databases.filter(({ bucket }) => bucket >= at)
     const buckets = this.entries.buckets.filter(({ bucket }) => bucket >= at).map((each) => ({ ...each }))
     const plainCount = plain.keyCounts.slice(at - this.first).reduce((sum, each) => sum + each, 0)
-    // Without databases the bytes are divided exactly as by versions that know none, which may hold other replicas of
-    // this partition.
+    // Without databases, the bytes are split exactly as by releases that predate databases, which may hold other
+    // replicas of this partition.
     let sizeBytes =
       this.#databases.size + this.#trees.size > 0
         ? Math.floor(plainCount * plain.bytesPerKey)
@@ -336,8 +336,8 @@ export class Counts {
   }
 
   /**
-   * Takes over the buckets that follow this partition's. The greater logged time goes on, so that no key that has ended
-   * comes back.
+   * Takes over the buckets that follow this partition's. The greater logged time is kept, so that no expired key
+   * reappears.
    */
   absorb(right: Counts): void {
     assert(right.first === this.last + 1, 'a partition absorbs its right neighbour')

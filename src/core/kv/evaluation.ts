@@ -22,9 +22,9 @@ export interface Situation {
   readonly read: ValueReader
   /** The partition's newest revision. If the transaction changes a key, it uses the next one. */
   readonly revision: Revision
-  /** Keys that end at this time or earlier are absent. Times to live count from it. */
+  /** Keys that expire at this time or earlier are absent. Times to live count from it. */
   readonly timeMs: number
-  /** What is added to a client's point in time (`CommandEntry.aheadMs`). */
+  /** The offset that is added to a client's absolute expiry time (`CommandEntry.aheadMs`). */
   readonly aheadMs: number
 }
 
@@ -38,9 +38,9 @@ interface Totals {
 /** A key that a transaction has read or written. */
 class TouchedKey implements KeyEditor {
   readonly place: Place
-  /** Its record before the transaction, even if the key has ended. */
+  /** The key's record before the transaction, even if it has expired. */
   readonly stored: StoredValue | undefined
-  /** What the key is after the operations so far. It has ended if one of them gave it a time that is past. */
+  /** The key's value after the operations so far. It is expired if one of them set an expiry in the past. */
   now: StoredValue | undefined
   /** `value`: the key got a value, or was deleted. `expiry`: nothing but its expiry was changed. */
   written: 'value' | 'expiry' | undefined
@@ -68,8 +68,8 @@ class TouchedKey implements KeyEditor {
   }
 
   /**
-   * A time that is past becomes the present one, so that nothing new is ever entered before the logged time in the
-   * order by expiry.
+   * Clamps an expiry in the past to the current time, so that nothing is inserted into the expiry index before the
+   * logged time.
    */
   endOf(expiry: Expiry | undefined): number | undefined {
     if (expiry === undefined) return undefined
@@ -117,7 +117,7 @@ export class Evaluation {
     this.result = this.#evaluate(transaction)
   }
 
-  /** In the order in which they were first named. */
+  /** The touched keys, in order of first access. */
   get keys(): Iterable<TouchedKey> {
     return this.#keys.values()
   }

@@ -3,9 +3,9 @@ import type { Bucket, BucketRange, Catalog } from '../../base/index.js'
 import { expiryRecordKey, orderedValueBytes, parseRecordKey } from './record-keys.js'
 import type { Amount, StoredValue } from './types.js'
 
-/** A partition counts this many seconds, of all its databases together, for each bucket that it has. */
+/** The number of one-second counters that a partition may keep per bucket, across all databases. */
 const SECONDS_PER_BUCKET = 64
-/** The order by expiry is read this many ms before keys expire. Seconds within twice this time are never dropped. */
+/** The expiry index is read this many ms before keys expire. Counters within twice this time are never dropped. */
 const AHEAD_MS = 60_000
 
 const NOTHING: Amount = { keyCount: 0, sizeBytes: 0 }
@@ -19,7 +19,7 @@ interface Partition extends BucketRange {
   generation(bucket: Bucket, database: number): number
 }
 
-/** A place in a bucket's order by expiry. */
+/** A position in a bucket's expiry index. */
 interface Place {
   readonly expiresAtMs: number
   readonly record: Uint8Array
@@ -38,14 +38,14 @@ interface Sum {
 }
 
 interface Database {
-  /** By the first whole second since 1970 at which the keys are gone. */
+  /** Totals by expiry time, rounded up to a Unix time in seconds. */
   readonly seconds: Map<number, Sum>
   /** The sum of `seconds` up to `upToSecond`. */
   readonly past: Sum
   upToSecond: number
 }
 
-/** What was found in one bucket's order by expiry. `rest` is undefined if that was read to its end. */
+/** A page of one bucket's expiry index. `rest` is undefined if the index was read to its end. */
 export interface OrderPart {
   readonly bucket: Bucket
   readonly records: ReadonlyArray<{ readonly key: Uint8Array; readonly stored: StoredValue }>
@@ -53,31 +53,31 @@ export interface OrderPart {
 }
 
 /**
- * Counts a partition's keys by the second in which they expire, so that counts can leave out those that have expired
- * and are not removed yet. This is not replicated, and decides no result of a command.
+ * Counts a partition's keys by the second in which they expire, so that key counts can exclude expired keys that are
+ * not removed yet. This state is not replicated, and decides no command's result.
  *
- * Each bucket's order by expiry has a place before which all keys are counted, and from which on none is. Writes before
- * that place change the counts. The place moves on when the owner reads the order, and back when there are too many
- * seconds. So this class may know too few expired keys, but never too many.
+ * Each bucket's expiry index has a cursor: all keys before it are counted, and no others. Writes before the cursor
+ * update the counts. The cursor advances when the owner reads the index, and moves back when there are too many
+ * counters. So this class may undercount expired keys, but never overcounts.
  */
 export class ExpiredKeys {
   readonly #counts: Partition
   readonly #databases = new Map<number, Database>()
-  /** A bucket without a place is counted whole. */
+  /** Each bucket's cursor in the expiry index. A bucket without a cursor is fully counted. */
   readonly #places = new Map<Bucket, Place>()
   #secondCount = 0
-  /** The number of seconds that the last `#shorten` had to leave. */
+  /** The number of one-second counters that remained after the last `#shorten`. */
   #keptCount = 0
-  /** The time up to which the order was last asked for. */
+  /** The time up to which a read of the expiry index was last requested. */
   #wantedMs = 0
-  /** While the order is being read: the changes since then that were not counted. */
+  /** The uncounted changes since the current read of the expiry index began. Undefined while no read is in progress. */
   #meanwhile: Change[] | undefined
 
   constructor(counts: Partition) {
     this.#counts = counts
   }
 
-  /** Forgets all. To be called when the buckets, or the keys in them, change in another way than by `count`. */
+  /** Discards all counts. To be called when the buckets, or the keys in them, change in another way than by `count`. */
   reset(): void {
     this.#databases.clear()
     this.#places.clear()
@@ -87,7 +87,10 @@ export class ExpiredKeys {
       this.#places.set(bucket, { expiresAtMs: 0, record: NO_RECORD })
   }
 
-  /** The database has begun a new generation in all the partition's buckets that had keys of it. */
+  /**
+   * Call this when a clear has started a new generation of the database in all of the partition's buckets that had its
+   * keys.
+   */
   cleared(database: number): void {
     this.#secondCount -= this.#databases.get(database)?.seconds.size ?? 0
     this.#databases.delete(database)
@@ -106,7 +109,7 @@ export class ExpiredKeys {
     return past
   }
 
-  /** The same, in all databases. */
+  /** The number of expired keys in all databases. */
   get keyCount(): number {
     let keyCount = 0
     for (const database of this.#databases.keys()) keyCount += this.amountOf(database).keyCount
@@ -114,7 +117,7 @@ export class ExpiredKeys {
   }
 
   /**
-   * Counts a record that enters the order by expiry, or leaves it.
+   * Counts a record that enters the expiry index, or leaves it.
    * @param keyCount 1 or -1
    */
   count(bucket: Bucket, record: Uint8Array, expiresAtMs: number, keyCount: number, valueBytes: number): void {
@@ -154,7 +157,9 @@ export class ExpiredKeys {
     if (seconds.size === 0) this.#databases.delete(number)
   }
 
-  /** Drops the later half of the seconds if there are too many. They are read when their time comes. */
+  /**
+   * Drops the later half of the one-second counters if there are too many. They are rebuilt from the index when due.
+   */
   #shorten(): void {
     const { first, last, timeMs } = this.#counts
     if (this.#secondCount <= Math.max(SECONDS_PER_BUCKET * (last - first + 1), 2 * this.#keptCount)) return
@@ -173,8 +178,8 @@ export class ExpiredKeys {
   }
 
   /**
-   * Where the order by expiry has to be read on, the most urgent first.
-   * @param timeMs the time by the clock
+   * The positions from which the expiry index must be read next, most urgent first.
+   * @param timeMs wall-clock time
    */
   unread(timeMs: number): Array<{ readonly bucket: Bucket; readonly from: Uint8Array }> {
     this.#wantedMs = timeMs + AHEAD_MS
@@ -185,8 +190,8 @@ export class ExpiredKeys {
   }
 
   /**
-   * To be called at the moment whose state is read from the places that `unread` names.
-   * @returns takes what was found, and has to be called even if that is nothing. It throws {DecodeError}
+   * Call this at the instant whose state is read from the positions that `unread` returns.
+   * @returns a callback for the pages read, which must be called even if there are none. It throws {DecodeError}
    */
   beginReading(): (parts: readonly OrderPart[]) => void {
     const meanwhile: Change[] = (this.#meanwhile = [])

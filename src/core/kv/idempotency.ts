@@ -19,27 +19,31 @@ import { hasEnded } from './records.js'
 
 /** How long a result is kept, in ms of logged time. */
 export const IDEMPOTENCY_MS = 10 * 60_000
-/** If a result has more bytes of values than this, a repetition is only told that the transaction was committed. */
+/** If a result has more bytes of values than this, a retry is only told that the transaction was committed. */
 export const KEPT_VALUE_BYTES_MAX = 64 * 1024
-/** A slot's record is kept this much longer, so that a busy slot moves in the order by expiry only once a minute. */
+/**
+ * An idempotency slot's record is kept this much longer, so that a busy slot moves in the expiry index only once a
+ * minute.
+ */
 const SLOT_EXTRA_MS = 60_000
 /**
- * A result of up to this size is always kept whole. That of any one operation fits, unless it returns a stored value.
+ * A result of up to this size is never truncated. Any single operation's result fits, unless it contains a stored
+ * value.
  */
 const SMALL_RESULT_BYTES = 40
-/** Blocks get a new slot only while all records take less than this share. The rest is for clients. */
+/** Blocks get a new idempotency slot only while all records take less than this share. The rest is for clients. */
 const BLOCK_SLOT_SHARE = 1 / 2
 const SEQUENCE_BYTES = 8
 const HEAD_BYTES = SEQUENCE_BYTES + 4
 
 /**
- * Tells a repetition from a mistake of the client. It need not resist an attack: only clients with the same rights
- * share keys (`src/server/access`).
+ * A fingerprint distinguishes a retry from a reused idempotency key. It need not resist an attack: only clients with
+ * the same permissions share keys (`src/server/access`).
  */
 const fingerprintOf = (write: Repeatable): number =>
   'keys' in write ? crc32(write.keys, write.mode === 'keep' ? 0 : 1) : crc32(encodeTransaction(write))
 
-/** A write that a client may send again. */
+/** A write that a client may retry. */
 export type Repeatable = Transaction | Block
 
 const sequenceOf = (write: Repeatable): number => ('keys' in write ? write.sequence : (write.idempotencySequence ?? 0))
@@ -59,7 +63,7 @@ export function recordKeyOf(write: Repeatable): Buffer | undefined {
 
 /**
  * When a record that is written at `timeMs` expires.
- * @param beforeMs when the slot's record has expired so far
+ * @param beforeMs the current expiry of the idempotency slot's record
  */
 export function recordExpiryMs(timeMs: number, isSlot: boolean, beforeMs = 0): number {
   const neededMs = timeMs + IDEMPOTENCY_MS
@@ -79,7 +83,8 @@ export function encodeFirstResult(write: Repeatable, result: StoreResult, sizeBy
 }
 
 /**
- * The answer to a write whose idempotency key has this record. Undefined if it is the next one in its slot.
+ * The result for a write whose idempotency key has this record. Undefined if the write is the next one in its
+ * idempotency slot.
  * @throws {DecodeError}
  */
 export function repeatedResult(write: Repeatable, value: Uint8Array): StoreResult | undefined {
@@ -95,8 +100,8 @@ export function repeatedResult(write: Repeatable, value: Uint8Array): StoreResul
 }
 
 /**
- * The answer to a block that must not be applied. The slot's record outlives every deadline that is accepted here, so a
- * copy of an applied block finds either that record or its deadline passed.
+ * Returns the result for a block that must not be applied, or undefined. The idempotency slot's record outlives every
+ * deadline that is accepted here, so a duplicate of an applied block finds either that record or its deadline passed.
  * @throws {DecodeError}
  */
 export function blockObstacle(

@@ -14,7 +14,7 @@ export class KeyFilter {
     this.#words = new Int32Array(Math.ceil(sizeBytes / Int32Array.BYTES_PER_ELEMENT))
   }
 
-  /** All present keys of the bucket have been inserted, and each later write to it will be added. */
+  /** Enables the filter for a bucket. The caller has inserted all of its keys, and must add every later write. */
   cover(bucket: Bucket): void {
     this.#isCovered[bucket] = 1
   }

@@ -9,8 +9,8 @@ import { withoutResults } from './idempotency.js'
  */
 const RESULT_BYTES_MAX = 64 * 1024
 /**
- * It keeps this many bytes of programs' outputs, so that its record fits into a snapshot. Masters run no programs that
- * could exceed that. Only a merge can.
+ * A session keeps this many bytes of programs' outputs, so that its record fits into a snapshot. Masters run no
+ * programs that could exceed that. Only a merge can.
  */
 const OUTPUT_BYTES_MAX = 3.5 * 1024 * 1024
 
@@ -24,8 +24,8 @@ export type OutcomeKind = 0 | 1 | 2
 export interface Answer {
   readonly bytes: Uint8Array
   /**
-   * What can be dropped of it: the results of a committed transaction's operations, or a program's output. All other
-   * answers take a few bytes.
+   * The droppable part of the result: the results of a committed transaction's operations, or a program's output. All
+   * other results take a few bytes.
    */
   readonly holds: 'results' | 'output' | undefined
 }
@@ -53,9 +53,9 @@ export class Outcomes {
   readonly #sequences: number[] = []
   readonly #revisions: number[] = []
   readonly #kinds: OutcomeKind[] = []
-  /** By sequence number. In the arrays, these commands have the kind 0 and the revision 0. */
+  /** The encoded results by sequence number. In the arrays, these commands have kind 0 and revision 0. */
   readonly #answers = new Map<number, Answer>()
-  /** The bytes of the answers that hold results, and of those that hold an output. */
+  /** The bytes of encoded results, split into transaction results and program outputs. */
   readonly #heldBytes = { results: 0, output: 0 }
 
   clone(): Outcomes {
@@ -106,7 +106,7 @@ export class Outcomes {
     return this.#answers.size
   }
 
-  /** Sets or removes the answer of a command that was added. */
+  /** Sets or removes the encoded result of a command that was added. */
   setAnswer(sequence: number, answer: Answer | undefined): void {
     const before = this.answer(sequence)
     if (before?.holds !== undefined) this.#heldBytes[before.holds] -= before.bytes.length

@@ -6,10 +6,10 @@
  *     key                                      generation 0 of database 0, as all versions have stored it
  *     FF 00 ‖ key without its first byte       the same, if the key begins with FF. UTF-8 never does
  *     FF 01 ‖ database(2) ‖ generation(6) ‖ key
- *     FF 02 ‖ expiry(6) ‖ record key           the order by expiry. The value is the size of the other record's value (4)
+ *     FF 02 ‖ expiry(6) ‖ record key           the expiry index. The value is the size of the other record's value (4)
  *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction
- *     FF 04 ‖ database(2) ‖ idempotency key    the same, for the newest transaction of a slot
- *     FF 05 ‖ database(2) ‖ id                 a record of a collection's tree, or of the stack of garbage
+ *     FF 04 ‖ database(2) ‖ idempotency key    the same, for the newest transaction of an idempotency slot
+ *     FF 05 ‖ database(2) ‖ id                 a record of a collection's tree, or of the garbage stack
  */
 import { DecodeError, keyText, toRevision, type Bucket } from '../../base/index.js'
 import type { KeySpan, StoredValue } from '../../../protocols/kv/index.js'
@@ -77,19 +77,19 @@ export function expiryRecordKey(expiresAtMs: number, record: Uint8Array = NO_KEY
 /** The length of a record's `expiryRecordKey`. */
 export const expiryOrderBytes = (record: Uint8Array): number => EXPIRY_HEAD_BYTES + record.length
 
-/** What the order by expiry has for a record with this value. */
+/** The value of the expiry index entry for this record: the size of the record's value. */
 export function orderValue({ value }: StoredValue): StoredValue {
   const size = Buffer.allocUnsafe(4)
   size.writeUInt32BE(value.length)
   return { value: size, revision: toRevision(0) }
 }
-/** The size that the value of a record in the order by expiry stands for, in bytes. */
+/** Decodes the value size, in bytes, from an entry of the expiry index. */
 export const orderedValueBytes = (value: Uint8Array): number => numberAt(value, 0, value.length)
 
 /** The first record key after all that hold clients' keys. */
 export const VALUE_RECORDS_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.expiry)
 
-/** The first record key after the order by expiry. */
+/** The first record key after the expiry index. */
 export const EXPIRY_ORDER_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.idempotency)
 
 export function idempotencyRecordKey(database: number, idempotencyKey: Uint8Array, isSlot = false): Buffer {
@@ -108,7 +108,7 @@ export function treeRecordKey(database: number, id: Uint8Array): Buffer {
 export const isValueRecord = (record: Uint8Array): boolean =>
   record[0] !== ESCAPE || (record[1] as number) <= KIND.database
 
-/** Whether the record belongs to the order by expiry. Such records are only ever read in ranges. */
+/** Whether the record belongs to the expiry index. Such records are only ever read in ranges. */
 export const isExpiryRecord = (record: Uint8Array): boolean => record[0] === ESCAPE && record[1] === KIND.expiry
 
 /**
@@ -147,8 +147,8 @@ function numberAt(bytes: Uint8Array, start: number, count: number): number {
 }
 
 /**
- * A string that stands for a record in the Maps of a whole node. A plain key determines its bucket. Other record keys
- * may occur in every bucket.
+ * A record's node-wide unique string, for use as a Map key. A plain key determines its bucket. Other record keys may
+ * occur in every bucket.
  */
 export const recordText = (bucket: Bucket, record: Uint8Array): string =>
   record[0] === ESCAPE ? String.fromCharCode(ESCAPE, bucket >>> 8, bucket & 0xff) + keyText(record) : keyText(record)
@@ -168,7 +168,7 @@ export function treeRecordText(bucket: Bucket, database: number, id: Uint8Array 
   return String.fromCharCode.apply(undefined, codes)
 }
 
-/** Whether a `recordText` is that of a record in the order by expiry. Such records are only ever read in ranges. */
+/** Whether a `recordText` is that of a record in the expiry index. Such records are only ever read in ranges. */
 export const isExpiryText = (text: string): boolean =>
   text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.expiry
 

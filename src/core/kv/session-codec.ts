@@ -21,7 +21,7 @@ const FIELD = {
  * - the absolute differences between successive revisions (a revision is the partition's change counter);
  * - the kind of each result and the sign of its revision difference, run-length encoded.
  *
- * The answers to transactions and clears follow, if there are any: each with its position in the columns.
+ * The results of transactions and clears follow, if there are any: each with its position in the columns.
  *
  * Equal sessions give equal bytes.
  */

@@ -10,7 +10,7 @@ import type { SessionLimits } from './types.js'
 const EVICTED_FRACTION = 8
 
 /**
- * All sessions of a partition. A session holds the results of the commands that came from one node, so that a repeated
+ * All sessions of a partition. A session holds the results of the commands that came from one node, so that a retried
  * command is applied only once. When a limit is exceeded, results are dropped. The choice depends only on the sessions
  * and the order of the log, so all replicas drop the same.
  */
@@ -87,7 +87,8 @@ export class SessionTable {
   }
 
   /**
-   * Removes the sessions whose commands all began up to `forgottenMs`. The caller has to refuse such commands for ever.
+   * Removes the sessions whose commands all began up to `forgottenMs`. The caller has to reject such commands
+   * permanently.
    * @param changedSessions the peers of removed sessions are added to this set
    */
   forget(forgottenMs: number, changedSessions: Set<PeerId>): void {

@@ -10,7 +10,9 @@ const FIRST_ADDRESS = 1
 const ENTRY_BYTES_PER_SLOT = 24
 const LOAD_MAX = 3 / 4
 const SLOT_COUNT_MIN = 64
-/** A key is not cached if this many slots from its own are taken. So keys that collide on purpose cost little. */
+/**
+ * A key is not cached if linear probing finds this many slots occupied. This bounds the cost of deliberate collisions.
+ */
 const PROBE_COUNT_MAX = 32
 
 /**

@@ -24,7 +24,7 @@ export class TombstoneCache {
   /** Any key may have changed at this revision or earlier. */
   #lowWaterMark: number
 
-  /** @param revision the partition's newest. Nothing is known of the changes up to it */
+  /** @param revision the partition's newest revision. Nothing is known of the changes up to it */
   constructor(buckets: BucketRange, revision: number) {
     this.#buckets = buckets
     this.#lowWaterMark = revision

@@ -14,7 +14,7 @@ export interface ValueReader {
 
 /**
  * The bytes of a record's newest applied value, if it is known without reading that the record exists, is a string, and
- * does not end. Otherwise undefined.
+ * does not expire. Otherwise undefined.
  * @param text `recordText` of the record
  */
 export type SizeReader = (text: string) => number | undefined
@@ -45,7 +45,10 @@ export interface KvPatch {
 /** A change as watchers see it. Changes with the same revision were made by one command. */
 export interface KvChange {
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
-  /** The key's bucket, twice. If database 0 is cleared, the first and the last bucket in which it is. */
+  /**
+   * The first bucket affected. For a key, the first and the last are its bucket. For a clear of database 0, they bound
+   * the cleared range.
+   */
   readonly bucket: Bucket
   readonly lastBucket: Bucket
   readonly database: number
@@ -96,9 +99,9 @@ export interface SessionLimits {
    */
   readonly activeSessionsMax: number
   /**
-   * The maximum number of sessions, including those without results (only those of members without copies are removed).
-   * At the limit, commands from nodes without a session are refused. Otherwise a faulty member could exhaust the memory
-   * by sending commands in the name of nodes that do not exist.
+   * The maximum number of sessions, including those without results (only those of members without replicas are
+   * removed). At the limit, commands from nodes without a session are rejected. Otherwise a faulty member could exhaust
+   * the memory by sending commands in the name of nodes that do not exist.
    */
   readonly sessionsMax: number
 }

@@ -15,7 +15,7 @@ const SLAB_COUNT_MIN = 4
  * offsets.
  */
 const [VALUE_LENGTH, REVISION, EXPIRY, TYPE_TAG, KEY] = [2, 4, 12, 20, 21]
-/** The value length of a key that does not exist, and the expiry of one that does not end. */
+/** Sentinels: the value length of a missing key, and the expiry of a key without one. */
 const MISSING = 0xffff
 const NO_EXPIRY = -1
 /** In place of the type tag: the key has a newer entry, and this one is never decoded again. */
@@ -78,8 +78,8 @@ export class ValueCache {
   /** How many keys have got a slot since the index last grew. */
   #addedCount = 0
   /**
-   * How many entries may be appended anew. Each `put` into a full cache allows one, so reads alone never push anything
-   * out.
+   * How many entries may be re-appended after a hit. Each `put` into a full cache allows one, so reads alone never
+   * evict anything.
    */
   #renewalCount = 0
   /** The sum over all slabs. */
@@ -194,7 +194,7 @@ export class ValueCache {
   }
 
   /**
-   * The slot with the oldest entry of a set. Before a live entry is given up for it, the index grows if it is a quarter
+   * The slot with the oldest entry of a set. Before a live entry is evicted for it, the index grows if it is a quarter
    * full.
    */
   #newSlot(hash: number): number {

@@ -38,7 +38,7 @@ export function digestOf(view: LocalView): Digest {
 }
 
 /**
- * The records of this node that are newer than those in a peer's digest. If the digest asks for a reply, the result
+ * The records of this node that are newer than those in a peer's digest. If the digest requests a reply, the result
  * also has the records of members that the digest does not name.
  */
 export function recordsNewerThan(digest: Digest, view: LocalView): MemberRecord[] {

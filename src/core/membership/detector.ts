@@ -7,7 +7,7 @@ import type { MessageSender } from './message-sender.js'
 
 /**
  * A hint that a member has failed, such as a closed connection, causes an extra probe. That probe is postponed until
- * the number of probes under way is below this limit. If many connections break at once, the fault is probably this
+ * the number of probes in flight is below this limit. If many connections break at once, the fault is probably this
  * node's own. Failed probes lengthen this node's timeouts (Lifeguard's local health), but without the limit, a burst of
  * probes would make every member a suspect before the longer timeouts took effect.
  */
@@ -33,7 +33,7 @@ interface Probe {
   /** The number of times that the ping may still be sent again. */
   repeats: number
   readonly deadlineMs: number
-  /** The time at which to ask helpers for indirect probes; Infinity once they were asked. */
+  /** When to request indirect probes from helpers; Infinity once they were requested. */
   indirectAtMs: number
   helpers: readonly PeerId[]
   readonly nacks: Set<PeerId>
@@ -64,10 +64,7 @@ export class Detector {
    * The time at which a hint last caused a probe of the peer. Entries are dropped once they are a probe interval old.
    */
   readonly #hintedMs = new Map<PeerId, number>()
-  /**
-   * Peers for which a hint arrived while too many probes were under way. They are probed once fewer probes are under
-   * way.
-   */
+  /** Peers whose hint arrived while too many probes were in flight. They are probed once there are fewer. */
   readonly #waitingHints = new Set<PeerId>()
   #nextProbeMs: number
 
@@ -81,8 +78,8 @@ export class Detector {
   }
 
   /**
-   * Asks helpers to ping targets that have not answered, and ends failed probes. Then probes the next member if its
-   * time has come.
+   * Requests indirect probes of targets that have not acked, and ends failed probes. Then probes the next member if
+   * that is due.
    */
   tick(nowMs: number): void {
     for (const probe of this.#probes.values()) {
@@ -116,10 +113,10 @@ export class Detector {
   }
 
   /**
-   * To be called when the connection to a member closed. If a probe of the member is under way, its ping or the answer
-   * may have been lost with the connection. The ping is then sent again, so that the loss does not make the member a
-   * suspect. If no probe is under way, the member is probed out of turn, at most once per probe interval.
-   * @returns false if the member is not probed again, because it already answered an out-of-turn probe that began less
+   * To be called when the connection to a member closed. If a probe of the member is in flight, its ping or the ack may
+   * have been lost with the connection. The ping is then sent again, so that the loss does not make the member a
+   * suspect. If no probe is in flight, the member is probed out of turn, at most once per probe interval.
+   * @returns false if the member is not probed again, because it already acked an out-of-turn probe that began less
    * than a probe interval ago
    */
   hint(peer: PeerId, nowMs: number): boolean {
@@ -144,14 +141,14 @@ export class Detector {
     return true
   }
 
-  /** Whether a probe of the member is under way. */
+  /** Whether a probe of the member is in flight. */
   isProbing(peer: PeerId): boolean {
     for (const { target } of this.#probes.values()) if (target === peer) return true
     return false
   }
 
   /**
-   * Handles an ack from a probe's target, or from a helper that got an ack from the target. An ack that answers no
+   * Handles an ack from a probe's target, or from a helper that got an ack from the target. An ack that matches no
    * probe of this node is ignored.
    */
   ack(from: PeerId, sequence: number, nowMs: number): void {
@@ -163,12 +160,12 @@ export class Detector {
     if (from !== probe.target) this.#effects.reachedIndirectly(probe.target)
     const { list } = this.#view
     const isDirect = from === probe.target && list.get(from)?.record.generation === probe.generation
-    // If the ping was sent again, it is not known which of the pings this ack answers (Karn's algorithm).
+    // If the ping was sent again, it is not known which of the pings this ack belongs to (Karn's algorithm).
     if (isDirect && probe.repeats === REPEATS_MAX) list.measured(from, nowMs - probe.sentMs)
   }
 
   /**
-   * Handles a nack: a helper got no answer from the target either. This shows that at least the path to the helper and
+   * Handles a nack: a helper got no ack from the target either. This shows that at least the path to the helper and
    * back works.
    */
   nack(from: PeerId, target: PeerId, sequence: number): void {
@@ -177,8 +174,8 @@ export class Detector {
   }
 
   /**
-   * Drops all probes and ignores their results. To be called when this node was stalled and might have missed the
-   * answers, or when it leaves.
+   * Drops all probes and ignores their results. To be called when this node was stalled and might have missed the acks,
+   * or when it leaves.
    */
   discard(): void {
     this.#probes.clear()

@@ -35,7 +35,7 @@ export interface MembershipEffects {
   readonly sends: ReadonlyArray<{ readonly to: PeerId; readonly message: MembershipMessage }>
   readonly events: readonly MembershipEvent[]
   /**
-   * The state that peers reported in probes and answers: the version (epoch) of their cluster map, and their newest
+   * The state that peers reported in probes and responses: the version (epoch) of their cluster map, and their newest
    * durable disk batch.
    */
   readonly peerReports: ReadonlyArray<{
@@ -47,7 +47,7 @@ export interface MembershipEffects {
   readonly remember: readonly MemberRecord[]
   /** Peers to delete from disk, because they were evicted from the address book. */
   readonly forget: readonly PeerId[]
-  /** Peers that did not answer this node, but answered another member that probed them on this node's behalf. */
+  /** Peers that did not ack this node's direct ping, but acked an indirect probe. */
   readonly reachedIndirectly: readonly PeerId[]
   readonly conflict: IdentityConflict | undefined
 }

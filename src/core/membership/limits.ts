@@ -21,13 +21,13 @@ export const UPDATES_PER_MESSAGE_MAX = PROBE_UPDATE_COUNT_MAX
  */
 export const UNSIGNED_PER_MESSAGE_MAX = 4
 /**
- * Maximum number of indirect probes that one node makes for others at the same time. Further requests are ignored, and
- * not even answered with a nack.
+ * Maximum number of indirect probes that one node makes for others at the same time. Further requests are ignored,
+ * without even a nack.
  */
 export const RELAYS_MAX = 1024
 /**
- * Maximum number of unanswered pings that try to reconnect to dead or departed members. Beyond that, the oldest ping is
- * forgotten.
+ * Maximum number of unacknowledged pings that try to reconnect to dead or departed members. Beyond that, the oldest
+ * ping is forgotten.
  */
 export const RECONNECT_PINGS_MAX = 64
 /**

@@ -1,7 +1,7 @@
 /**
  * Lifeguard's Local Health Multiplier (section IV-A). A score of 0 means healthy. A higher score suggests that this
- * node itself is slow, so it gives others more time to answer. The score changes by the paper's rules, not memberlist's
- * (`docs/internals/measured.md`, "Lifeguard's rules for local health").
+ * node itself is slow, so it gives others more time to respond. The score changes by the paper's rules, not
+ * memberlist's (`docs/internals/measurements.md`, "Lifeguard's rules for local health").
  */
 export class LocalHealth {
   readonly #max: number
@@ -17,7 +17,7 @@ export class LocalHealth {
     return this.#score
   }
 
-  /** Lowers the score by 1. To be called when a probe was answered. */
+  /** Lowers the score by 1. To be called when a probe was acked. */
   improve(): void {
     this.#score = Math.max(0, this.#score - 1)
   }

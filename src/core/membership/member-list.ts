@@ -17,8 +17,8 @@ export interface Member {
   /** Defined only while the member is suspect. */
   readonly suspicion: Suspicion | undefined
   /**
-   * Smoothed round-trip time from a ping to its ack. Undefined until the member's current process has answered a ping
-   * of this node.
+   * Smoothed round-trip time from a ping to its ack. Undefined until the member's current process has acked a ping of
+   * this node.
    */
   readonly rttMs: number | undefined
 }
@@ -53,7 +53,7 @@ export class MemberList {
   }
 
   /**
-   * The members that this node probes, gossips to and asks for indirect probes: all present members or, when there are
+   * The members that this node probes, gossips to and uses for indirect probes: all present members or, when there are
    * too many to watch them all, only the neighbours that `overlay` selects.
    */
   get watched(): ProbeRing {
@@ -93,7 +93,7 @@ export class MemberList {
     if (!isPresent(health) && wasPresent) this.#remove(peer)
   }
 
-  /** Records a round-trip time: the member answered a direct ping from this node after `rttMs`. */
+  /** Records a round-trip time: the member acked a direct ping from this node after `rttMs`. */
   measured(peer: PeerId, rttMs: number): void {
     const member = this.#members.get(peer)
     if (member === undefined) return

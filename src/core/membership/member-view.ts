@@ -10,8 +10,8 @@ export interface MemberView {
    */
   readonly sinceMs: number
   /**
-   * Smoothed round-trip time to the member in ms (RFC 6298), from pings that the member itself answered. Undefined
-   * before the first such answer, and for this node.
+   * Smoothed round-trip time to the member in ms (RFC 6298), from pings that the member itself acked. Undefined before
+   * the first such ack, and for this node.
    */
   readonly rttMs: number | undefined
   /**

@@ -40,7 +40,7 @@ export class Membership {
 
   /**
    * @param self this node, with a generation (number of process starts) that is already durable
-   * @param options settings in which `membershipOptionProblems` finds no problem
+   * @param options settings in which `membershipOptionProblems` finds no error
    * @param nowMs the time of a monotonic clock, here and in all methods
    * @param signatures signs with the key of `self.peer`
    */
@@ -84,7 +84,7 @@ export class Membership {
   }
 
   /**
-   * Like `connectionOpened`, for a listener: a peer that probes members and asks them for their records, but is never
+   * Like `connectionOpened`, for a listener: a peer that probes members and requests their records, but is never
    * listed. What it says about others is ignored, and nothing is left of it once its connection has closed.
    */
   listenerConnected(peer: PeerId): void {
@@ -133,7 +133,7 @@ export class Membership {
   #answerListener(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'digest' && message.reply) this.#sender.answerDigest(from, message, false)
     if (message.kind === 'digest' || message.kind === 'sync') return
-    // Without a refutation, the listener would hold this node for dead from then on.
+    // Without a refutation, the listener would consider this node dead from then on.
     const accusation = message.updates.find(({ peer }) => peer === this.#own.record.peer)
     if (accusation !== undefined) this.#view.receive([accusation], from, 'gossip', nowMs)
     if (message.kind === 'ping') this.#sender.ack(from, message.sequence)
@@ -182,10 +182,10 @@ export class Membership {
   }
 
   /**
-   * Probes a peer out of turn. To be called when the peer has not answered other messages of this node for a short
-   * time. If this node does not monitor the peer (`isNeighbour`), or too many other probes are under way, the peer only
+   * Probes a peer out of turn. To be called when the peer has not responded to other messages of this node for a short
+   * time. If this node does not monitor the peer (`isNeighbour`), or too many other probes are in flight, the peer only
    * gets a plain ping, which has no timeout. Either way, the peer gets a chance to show that it is alive.
-   * @returns false if the peer is not probed again, because it has answered an out-of-turn probe that began less than a
+   * @returns false if the peer is not probed again, because it has acked an out-of-turn probe that began less than a
    * probe interval ago
    */
   probeNow(peer: PeerId, nowMs: number): boolean {
@@ -226,7 +226,7 @@ export class Membership {
 
   /**
    * Sets the version of the cluster map (epoch) and the newest durable disk batch that this node reports in its probes
-   * and answers.
+   * and responses.
    */
   setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
     this.#sender.setReportedState(state)
@@ -234,7 +234,7 @@ export class Membership {
 
   /**
    * Announces that this node leaves. The announcement is sent at once to `retransmitLimit` members, and then spreads by
-   * gossip until the process exits. The node still answers messages, but no longer suspects members. Only its next
+   * gossip until the process exits. The node still responds to messages, but no longer suspects members. Only its next
    * process, which has a new generation, can join again.
    */
   leave(nowMs: number): void {
@@ -337,7 +337,7 @@ export class Membership {
     return !overlay.isSparse || overlay.isNeighbour(peer)
   }
 
-  /** Lifeguard's local health score: 0 is healthy. With a higher score, this node gives others more time to answer. */
+  /** Lifeguard's local health score: 0 is healthy. With a higher score, this node gives others more time to respond. */
   get localHealth(): number {
     return this.#health.score
   }
@@ -352,7 +352,7 @@ export class Membership {
 
   /**
    * To be called first by every input. If deadlines were missed, this node was not running for some time (a paused
-   * process, a busy event loop), and cannot blame others for their silence. So probes under way are dropped, and
+   * process, a busy event loop), and cannot blame others for their silence. So probes in flight are dropped, and
    * suspicions are extended by that time.
    */
   #advanceTime(nowMs: number): void {

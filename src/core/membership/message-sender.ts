@@ -8,7 +8,7 @@ import type { MembershipEffectCollector } from './effects.js'
 import { retransmitLimit } from './options.js'
 import type { MembershipOptions } from './options.js'
 
-/** The sequence number of an `ack` that answers no ping and only carries updates. Pings are numbered from 1. */
+/** The sequence number of an `ack` that acknowledges no ping and only carries updates. Pings are numbered from 1. */
 export const GOSSIP_SEQUENCE = 0
 
 /** Composes and sends messages, with the updates that are piggybacked on them. */
@@ -27,7 +27,7 @@ export class MessageSender {
   }
 
   /**
-   * Sets what this node reports in its probes and answers: its version of the cluster map (epoch), and the number of
+   * Sets what this node reports in its probes and responses: its version of the cluster map (epoch), and the number of
    * its last fsynced disk batch.
    */
   setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
@@ -46,7 +46,7 @@ export class MessageSender {
   }
 
   /**
-   * Asks `to` to ping `target` for this node. The answer will have the number `sequence`, which is that of the direct
+   * Sends `to` a ping request (SWIM's ping-req) for `target`. The response carries `sequence`, the number of the direct
    * probe.
    */
   pingRequest(to: PeerId, target: PeerId, sequence: number): void {
@@ -66,14 +66,14 @@ export class MessageSender {
     this.ack(to, GOSSIP_SEQUENCE)
   }
 
-  /** Sends a digest (the versions of all records that this node has), and asks `to` for newer ones. */
+  /** Sends a digest (the versions of all records that this node has), and requests newer ones from `to`. */
   digest(to: PeerId): void {
     this.#effects.send(to, { kind: 'digest', ...digestOf(this.#view) })
   }
 
   /**
-   * Answers a digest: sends the records that the peer lacks and, if `asks` is true, requests the records that this node
-   * lacks.
+   * Responds to a digest: sends the records that the peer lacks and, if `asks` is true, requests the records that this
+   * node lacks.
    */
   answerDigest(to: PeerId, digest: Digest, asks: boolean): void {
     this.sync(to, recordsNewerThan(digest, this.#view))
@@ -95,9 +95,9 @@ export class MessageSender {
 
   /**
    * The updates to piggyback on one message. This node's own record comes first, if the receiver might lack it. Next
-   * comes any suspicion against the receiver, or against the member that the receiver is asked to ping, so that the
-   * suspect can refute it. This is Lifeguard's buddy system (section IV-C), except that it applies to every message,
-   * and also to members that this node considers dead.
+   * comes any suspicion against the receiver, or against the member that the receiver should ping, so that the suspect
+   * can refute it. This is Lifeguard's buddy system (section IV-C), except that it applies to every message, and also
+   * to members that this node considers dead.
    */
   #updates(to: PeerId, about: PeerId | undefined): MemberRecord[] {
     const { own, list, broadcasts } = this.#view

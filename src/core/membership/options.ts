@@ -17,9 +17,9 @@ export interface MembershipOptions {
    */
   readonly probeDelayMsMax: number
   /**
-   * How long to wait for the answer to a direct ping, in ms. After that, other members (helpers) are asked to ping the
-   * target. With a higher value, a ping that TCP must retransmit (which takes 200 ms or more) is less likely to need
-   * helpers. A lower value leaves the helpers more time. Default 500.
+   * How long to wait for the ack of a direct ping, in ms. After that, other members (helpers) ping the target. With a
+   * higher value, a ping that TCP must retransmit (which takes 200 ms or more) is less likely to need helpers. A lower
+   * value leaves the helpers more time. Default 500.
    */
   readonly probeTimeoutMs: number
   /**
@@ -28,8 +28,8 @@ export interface MembershipOptions {
    */
   readonly networkDelayMsMax: number
   /**
-   * Number of helpers to ask when a direct probe is unanswered (SWIM's k). A higher value means fewer false suspicions;
-   * a lower one means less traffic. Default 3.
+   * Number of helpers that probe indirectly when a direct probe times out (SWIM's k). A higher value means fewer false
+   * suspicions; a lower one means less traffic. Default 3.
    */
   readonly indirectProbes: number
   /**
@@ -60,7 +60,7 @@ export interface MembershipOptions {
   readonly gossipFanout: number
   /**
    * Maximum number of updates per message, 1–32 (the wire format allows no more). With a higher value, waiting updates
-   * are sent sooner; with a lower one, the receiver has less to read before it answers a probe. Default 32.
+   * are sent sooner; with a lower one, the receiver has less to read before it acks a probe. Default 32.
    */
   readonly updatesPerMessageMax: number
   /**
@@ -110,7 +110,7 @@ export interface MembershipOptions {
    * With more members, a node only watches its neighbours in an overlay (20 at most), and needs few other connections.
    * The nodes return to the mesh when the cluster shrinks below 90 % of this limit. The value must be the same on every
    * node. Otherwise, some neighbours do not watch each other. A higher value means more connections
-   * (`docs/internals/measured.md`, "What a connection costs"). With a lower one, updates take more hops, and the first
+   * (`docs/internals/measurements.md`, "Connection cost"). With a lower one, updates take more hops, and the first
    * request between two members must open a connection. Default 200.
    */
   readonly meshMembersMax: number
@@ -157,7 +157,7 @@ const maximumByName: Partial<Record<keyof MembershipOptions, number>> = {
 }
 const zeroAllowed: ReadonlySet<string> = new Set(['localHealthMax', 'networkDelayMsMax', 'probeDelayMsMax'])
 
-/** Returns the problems of single settings, and of settings that do not fit together. Empty if there are none. */
+/** Validates each setting and their combination. Returns the error messages, if any. */
 export function membershipOptionProblems(options: MembershipOptions): readonly string[] {
   const problems: string[] = []
   for (const name of Object.keys(defaultMembershipOptions) as Array<keyof MembershipOptions>) {
@@ -168,7 +168,7 @@ export function membershipOptionProblems(options: MembershipOptions): readonly s
       problems.push(`${name} must be a whole number from ${minimum} to ${maximum}, got ${value}`)
     }
   }
-  // A helper sends a nack to report that the target has not answered its ping.
+  // A helper sends a nack to report that the target has not acked its ping.
   // Nacks must arrive before the probe ends. Otherwise, a healthy node that probes a dead member would miss every nack
   // and consider itself slow.
   const nackArrivesMs = options.probeTimeoutMs + nackDelayMs(options) + 3 * options.networkDelayMsMax

@@ -56,7 +56,7 @@ export class Overlay {
     return this.#isOn && this.#count > this.#meshMembersMax
   }
 
-  /** The members to probe, to gossip to and to ask for indirect probes. */
+  /** The members to probe, to gossip to and to use for indirect probes. */
   get watched(): ProbeRing {
     return this.#isOn ? this.#watched : this.#members
   }

@@ -9,15 +9,15 @@ interface Relay {
   readonly requester: PeerId
   readonly requesterSequence: number
   readonly target: PeerId
-  /** The time at which to tell the requester that there is no answer yet (a nack). Infinity once the nack was sent. */
+  /** The time at which to tell the requester that there is no ack yet (a nack). Infinity once the nack was sent. */
   nackAtMs: number
-  /** After this time the requester no longer waits for the answer. */
+  /** After this time the requester no longer waits for the ack. */
   readonly expiresAtMs: number
 }
 
 /**
- * SWIM's indirect probes: when another member gets no answer from a target, this node pings the target for it and
- * relays the answer.
+ * SWIM's indirect probes: when another member gets no ack from a target, this node pings the target for it and relays
+ * the ack.
  */
 export class Relays {
   readonly #sender: MessageSender
@@ -29,7 +29,7 @@ export class Relays {
     this.#options = options
   }
 
-  /** Pings `target` for `requester`, unless too many such pings are under way. */
+  /** Pings `target` for `requester`, unless too many such pings are in flight. */
   request(requester: PeerId, target: PeerId, requesterSequence: number, nowMs: number): void {
     if (this.#relays.size >= RELAYS_MAX) return
     this.#relays.set(this.#sender.ping(target), {
@@ -41,7 +41,7 @@ export class Relays {
     })
   }
 
-  /** Forwards the target's answer, even after a nack, since the answer may still be in time. */
+  /** Forwards the target's ack, even after a nack, since it may still arrive in time. */
   ack(from: PeerId, sequence: number): void {
     const relay = this.#relays.get(sequence)
     if (relay === undefined || relay.target !== from) return

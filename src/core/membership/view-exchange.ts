@@ -37,7 +37,7 @@ export class ViewExchange {
   readonly #random: Prng
   /** Peers whose first exchange of views is pending. */
   readonly #pending = new Map<PeerId, PendingExchange>()
-  /** Unanswered reconnect pings by sequence number, oldest first. */
+  /** Unacknowledged reconnect pings by sequence number, oldest first. */
   readonly #reconnectPings = new Map<number, PeerId>()
   #nextSyncMs: number
   readonly #startMs: number
@@ -79,14 +79,14 @@ export class ViewExchange {
     if (this.#isAlone) this.#start(peer, pending, nowMs)
   }
 
-  /** Ends the first exchange with a peer, because the peer cannot be reached or has answered this node's digest. */
+  /** Ends the first exchange with a peer, because the peer cannot be reached or has responded to this node's digest. */
   endExchange(peer: PeerId): void {
     this.#pending.delete(peer)
   }
 
   /**
-   * Answers a digest from a peer. A digest either lists the version of each member record that the peer has, or asks
-   * for records that it lacks.
+   * Responds to a digest from a peer. A digest either lists the version of each member record that the peer has, or
+   * requests records that it lacks.
    */
   digest(from: PeerId, digest: Digest, nowMs: number): void {
     this.#sender.answerDigest(from, digest, this.#shouldAsk(from, nowMs))
@@ -94,16 +94,16 @@ export class ViewExchange {
   }
 
   /**
-   * Whether to ask a peer for the newer records that its digest names. That is not necessary while this node's own
-   * digest is on its way to the peer, because the peer's answer will contain the same records. If this node's digest is
-   * lost, it is sent again after a probe interval.
+   * Whether to request the newer records that a peer's digest names. That is not necessary while this node's own digest
+   * is in flight to the peer, because the peer's response will contain the same records. If this node's digest is lost,
+   * it is sent again after a probe interval.
    */
   #shouldAsk(peer: PeerId, nowMs: number): boolean {
     const pending = this.#pending.get(peer)
     return pending === undefined || pending.attempts === 0 || pending.dueMs <= nowMs
   }
 
-  /** Handles an ack. If it answers a reconnect ping, the peer is alive after all, and the two exchange views. */
+  /** Handles an ack. If it matches a reconnect ping, the peer is alive after all, and the two exchange views. */
   ack(from: PeerId, sequence: number): void {
     if (this.#reconnectPings.get(sequence) !== from) return
     this.#reconnectPings.delete(sequence)

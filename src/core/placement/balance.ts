@@ -15,12 +15,12 @@ export interface BalanceInput<Member> {
   readonly members: readonly Member[]
   /**
    * The members that may be given more replicas (default: all). If this leaves out any member, replicas are not
-   * balanced: only missing copies are created, and replicas on removed members are replaced.
+   * balanced: only missing replicas are created, and replicas on removed members are replaced.
    */
   readonly receivers?: readonly Member[]
-  /** Copies of each partition, at least 1. */
+  /** Replicas of each partition, at least 1. */
   readonly replicaCount: number
-  /** Only creates missing copies and replaces replicas on removed members, without balancing. */
+  /** Only creates missing replicas and replaces replicas on removed members, without balancing. */
   readonly repairsOnly?: boolean
   /**
    * Whether a repair also moves replicas that could be spread over the zones more evenly. Default: unless

@@ -49,7 +49,9 @@ export function assign(input: AssignmentInput): Assigned {
   return { overloaded: assignment.complete(), given: assignment.given }
 }
 
-/** Each member of a pool gets `share` partitions. `extraMax` of them may get one more, and `extraCount` have. */
+/**
+ * Each member of a pool gets `share` partitions. `extraMax` of them may get one more, and `extraCount` already have.
+ */
 interface Pool {
   readonly share: number
   readonly extraMax: number

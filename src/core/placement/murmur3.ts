@@ -4,7 +4,7 @@ const C2 = 0x1b873593
 /**
  * MurmurHash3_x86_32 (Austin Appleby, smhasher `MurmurHash3.cpp`, public domain) of `bytes[start … end)`. `seed` and
  * the result are unsigned 32-bit integers. Among the hashes that we measured, it is the fastest with well-distributed
- * high and low bits (`docs/internals/measured.md`, "Hash functions for keys"). Not for secrets: collisions can be
+ * high and low bits (`docs/internals/measurements.md`, "Hash functions for keys"). Not for secrets: collisions can be
  * constructed.
  */
 export function murmur3_32(bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {

@@ -58,7 +58,7 @@ export function repair({ present, receivers, memberCount, copies, zoneOf, spread
       const least = emptiest()
       const crowded = least === undefined ? [] : set.filter((number) => beside(number) > beside(least))
       if (least === undefined || crowded.length === 0) break
-      // A copy that cannot be reached is given up rather than one that works.
+      // Prefer to drop an unreachable replica rather than a healthy one.
       remove(crowded.find((number) => !receivers.includes(number)) ?? fullest(crowded.slice(1)))
       add(least)
     }

@@ -33,7 +33,7 @@ const SAFE_COUNT = 3
  * - A current voter keeps its vote as long as it is expected back. A new voter has to be reachable.
  * - Three voters are not reduced to one while two of them are alive. Keeping the lost third voter costs nothing, and
  *   with a quorum of two, every committed entry is on two disks.
- * - One voter that is running but cut off from the master keeps its vote if that makes the number odd. This costs no
+ * - One voter that is running but isolated from the master keeps its vote if that makes the number odd. This costs no
  *   fault tolerance, and if the master is lost, the remaining voters may still reach that voter.
  * - The voters are spread over the zones as evenly as possible. But while one cannot be reached, none gives up its vote
  *   for that.

@@ -44,8 +44,8 @@ export interface Pools {
 }
 
 /**
- * What an even spread over the zones demands of replica sets, and which shares that leaves to the members
- * (`DESIGN.md`, "Zones"). Members are numbered from 0.
+ * The constraints of an even spread over zones on replica sets, and the resulting shares of the members (`DESIGN.md`,
+ * "Zones"). Members are numbered from 0.
  */
 export class Spread {
   /** False if every set is spread evenly: there is only one zone, or no two members share one. */
@@ -55,7 +55,7 @@ export class Spread {
   readonly #zones: readonly number[]
   readonly #sizes: readonly number[]
   /**
-   * In a set, `#fullestCount` zones have `#level` copies. The others have one fewer, or one on each of their members.
+   * In a set, `#fullestCount` zones have `#level` replicas. The others have one fewer, or one on each of their members.
    */
   readonly #level: number
   readonly #fullestCount: number

@@ -15,7 +15,7 @@ export interface BatchConditions {
   readonly bytesMax: number
   /** Whether the log takes only calls that remove something and add nothing. */
   readonly mustShrink: boolean
-  /** Whether an exception of the keyspace's source or moment concerns only the call that has caused it. */
+  /** Whether an exception of the keyspace's source or clock affects only the call that has caused it. */
   readonly isCallError: (error: unknown) => boolean
 }
 

@@ -9,7 +9,7 @@ export class CommandError extends Error {
   override readonly name = 'CommandError'
 }
 
-/** Only scripts have the last two. */
+/** The kind of limit that was exceeded. `time` and `memory` apply only to scripts. */
 export type Limit = 'size' | 'work' | 'time' | 'memory'
 
 /** The whole step fails with this error, and changes nothing. A script cannot catch it. */

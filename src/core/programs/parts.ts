@@ -1,4 +1,6 @@
-/** Collections as backups have them: in parts of elements (`src/core/kv/BLOCKS.md`, "Collections"). */
+/**
+ * Reads and writes collections in the backup format, as parts with elements (`src/core/kv/BLOCKS.md`, "Collections").
+ */
 import { DecodeError, keyText } from '../../base/index.js'
 import {
   cutPart,
@@ -30,7 +32,7 @@ import { SortedSet } from './types/sorted-set.js'
 import { Stream } from './types/stream.js'
 import { COST, Work } from './work.js'
 
-/** A collection that gets no further part for this many ms is given up. */
+/** A collection that gets no further part for this many ms is discarded. */
 const UNFINISHED_MS = 10 * 60_000
 
 /** How the elements of a type are read and added. */
@@ -102,7 +104,8 @@ function setHistory(collection: Collection, [last, deleted, added]: Element): vo
   const history = { lastId: idOf(last), maxDeletedId: idOf(deleted), addedCount: integer(added) }
   if (history.lastId < stream.history.lastId || history.addedCount < stream.entries.size)
     throw new CommandError('its last id, or its number of added entries, is below that of its entries')
-  // `XADD` stops counting there. A count from 2^56 on would be stored as a small one, which no restore takes.
+  // `XADD` stops counting at 2^53. A count of 2^56 or more would wrap around when stored, and a restore would reject
+  // it.
   if (history.addedCount > 2 ** 53) throw new CommandError('its number of added entries is above 2^53')
   stream.history = history
 }
@@ -138,8 +141,8 @@ export function readPart(
 /**
  * Writes a block of collections, as one step.
  * @param unfinishedName the key under which a collection grows until its last part has come
- * @returns the counts of the collections that it has ended, or why it has changed nothing
- * @throws what the keyspace's source or moment throws
+ * @returns the counts of the collections that it has completed, or why it has changed nothing
+ * @throws what the keyspace's source or clock throws
  */
 export function writeParts(
   { keys: encoded, mode }: Block,
@@ -205,7 +208,7 @@ function writePart(
   return 'written'
 }
 
-/** Only a later part may be empty, and not that of a stream. */
+/** Decodes a part's elements. A collection's first part and the parts of a stream must not be empty. */
 function elementsOf({ value, part: { type, number } }: Required<SavedKey>): Element[] {
   let elements: Element[]
   try {

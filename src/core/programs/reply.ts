@@ -9,13 +9,13 @@ export type Protocol = 2 | 3
 /** RESP2 has a null of its own for arrays. */
 export const NO_ARRAY = Symbol('no array')
 
-/** Its first word is its code, such as `ERR`. */
+/** An error reply. The first word of its text is the error code, such as `ERR`. */
 export interface ErrorReply {
   readonly kind: 'error'
   readonly text: ByteString
 }
 
-/** Numbers are integers, and strings are bulk strings. `Other` is what else it may be made of. */
+/** A RESP reply. Numbers are integers, and strings are bulk strings. `Other` adds further element types. */
 export type Reply<Other = never> =
   | Other
   | null
@@ -41,7 +41,7 @@ export const isError = (reply: unknown): reply is ErrorReply =>
 /** A line break would end the reply early. */
 const oneLine = (text: ByteString): ByteString => text.replace(/[\r\n]/g, ' ')
 
-/** @throws {LimitError} for an array that no step may have as its reply */
+/** @throws {LimitError} if an array exceeds the size limit of a step's reply */
 export function encodeReply(reply: Reply, protocol: Protocol): ByteString {
   if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`
   if (typeof reply === 'number' || typeof reply === 'bigint') return `:${reply}\r\n`

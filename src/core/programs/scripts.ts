@@ -5,13 +5,16 @@ import type { Work } from './work.js'
 
 /** One run of a script. */
 export interface ScriptCall {
-  /** The SHA-1 of a script that the engine has. */
+  /** The SHA-1 of a script that the engine has cached. */
   readonly sum: string
   readonly keys: Words
   readonly args: Words
-  /** Whether the client has called it as one that only reads. */
+  /** Whether the client called the script as read-only. */
   readonly isReadOnly: boolean
-  /** The engine adds the script's own time to it, in µs, and ends the script when nothing is left. */
+  /**
+   * The step's work budget. The engine charges the script's time in µs, and aborts the script when the budget is
+   * exhausted.
+   */
   readonly work: Work
   /**
    * Runs a command, whose name may be in any case. A command's error is a reply. Whatever this throws ends the script,
@@ -20,9 +23,9 @@ export interface ScriptCall {
    * @param isReadOnly also if the script itself says that it only reads
    */
   call(words: Words, protocol: Protocol, isReadOnly: boolean): Reply
-  /** Whether the client has the rights for a command. */
+  /** Whether the client has permission for a command. */
   allows(words: Words): boolean
-  /** A random number, for a script that asks for any. */
+  /** A random seed, for a script that uses random numbers. */
   seed(): number
 }
 
@@ -30,7 +33,7 @@ export interface ScriptEngine {
   /** Compiles a script, in a later turn. The error begins with its code. */
   check(text: ByteString, done: (error: ByteString | undefined) => void): void
   has(sum: string): boolean
-  /** Keeps a script under its SHA-1. It may push out others, but not those of the present program. */
+  /** Caches a script under its SHA-1. It may evict others, but not those of the present program. */
   add(sum: string, text: ByteString): void
   /**
    * @returns the script's reply, or the error that it has raised

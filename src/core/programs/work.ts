@@ -1,20 +1,20 @@
 import { LimitError } from './errors.js'
 
 /**
- * A step may do this much work. A program runs without a pause, so this is far below the election timeout. Work is
+ * A step may do this much work. A program runs without yielding, so this is far below the election timeout. Work is
  * counted, not timed, so that a command does not fail because its machine is busy. A unit takes about 1 µs.
  */
 export const STEP_WORK_MAX = 300_000
 
-/** The work of each action. */
+/** The cost of each action, in work units. */
 export const COST = { command: 2, error: 8, read: 12, write: 4, byte: 1 / 128, item: 0.06 } as const
 
-/** Counts what programs do. */
+/** Meters the work units that programs spend, and enforces the limit per step. */
 export class Work {
   spent = 0
   #limit = Infinity
 
-  /** What the present step may still spend. */
+  /** The work units that remain for the current step. */
   get left(): number {
     return this.#limit - this.spent
   }
@@ -24,7 +24,8 @@ export class Work {
   }
 
   endStep(): void {
-    // Refused work is not done. If it counted, the node's programs would rest for as long as it might have taken.
+    // Work beyond the limit was never done. Counting it would throttle the node's programs for as long as it might have
+    // taken.
     this.spent = Math.min(this.spent, this.#limit)
     this.#limit = Infinity
   }

@@ -15,7 +15,7 @@ export type AppendOutcome =
    * two logs might agree.
    */
   | { readonly kind: 'refused'; readonly index: LogIndex; readonly hintTerm: Term }
-  /** No correct leader sends this. */
+  /** The append is invalid: no correct leader would send it. */
   | { readonly kind: 'anomaly'; readonly reason: string }
   /**
    * The leader's log lacks an entry that is committed here. This only happens after the disks of a majority were rolled

@@ -14,7 +14,7 @@ const LOG_BEGINNING: LogPosition = { index: toLogIndex(0), term: toTerm(0) }
 
 /**
  * Maximum payload bytes of a probe, which is the first append to a follower whose log the leader does not know. The
- * follower may refuse a probe, so larger entries are only sent once it is known where the logs agree.
+ * follower may reject a probe, so larger entries are only sent once it is known where the logs agree.
  */
 const PROBE_BYTES_MAX = 16 * 1024
 
@@ -63,8 +63,8 @@ export class AppendSender {
   send(progress: Progress, mustSend: boolean): boolean {
     const { log, commitIndex, nowMs, partition, options, windows } = this.#state
     const window = windows.of(progress.member, options.inflightBytesMax, nowMs)
-    // Whether the follower's node answers other groups, but not this one. If so, the bytes sent to it no longer count
-    // as in flight, and sending more would be useless.
+    // Whether the follower's node replies in other groups, but not in this one. If so, the bytes sent to it no longer
+    // count as in flight, and sending more would be useless.
     const isIgnored = window.heardMs - progress.answeredMs > options.electionTimeoutMsMin
     window.report(partition, isIgnored ? 0 : progress.inflight.bytes, nowMs)
     this.retryAtMs = Infinity
@@ -72,12 +72,12 @@ export class AppendSender {
     progress.isSkipped = this.#isSkipped(progress) && progress.nextIndex <= log.lastIndex
     if (mustSend && !isIgnored) this.#overtakeIfLate(progress, window)
     if (progress.mode === 'probe' && !progress.isProbeSent) {
-      // Nothing is read from the disk for a follower that may refuse it.
+      // Nothing is read from the disk for a follower that may reject it.
       const isReleased = progress.nextIndex <= log.releasedIndex
       const entries = isReleased ? noEntries : this.#batch(progress)
       const isLarge = isReleased || bytesOf(entries) > PROBE_BYTES_MAX
       // If the entries are too large, the probe is sent empty. It then needs a new round number (see `Rounds`), or the
-      // follower would not answer it.
+      // follower would not reply to it.
       if (isLarge) this.#rounds.begin()
       this.#append(progress, toLogIndex(progress.nextIndex - 1), isLarge ? noEntries : entries)
       progress.isProbeSent = true
@@ -154,7 +154,7 @@ export class AppendSender {
   /**
    * If the regular heartbeats are stuck behind large entries, sends an additional heartbeat on a separate stream, where
    * it may overtake this group's entries. So the heartbeat's `prevIndex` must be a position that the follower is
-   * certain to have, or the follower would refuse the heartbeat.
+   * certain to have, or the follower would reject the heartbeat.
    */
   #overtakeIfLate(progress: Progress, window: SendWindow): void {
     const { effects, log, nowMs } = this.#state

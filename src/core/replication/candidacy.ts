@@ -4,20 +4,21 @@ import type { Verdict } from './quorum.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * How long to wait before the first retry of an unanswered vote request, in heartbeat intervals. Busy voters can take
- * that long to answer. If all Raft groups retried sooner, these voters would only get busier.
+ * How long to wait before the first retry of a pending vote request, in heartbeat intervals. Busy voters can take that
+ * long to reply. If all Raft groups retried sooner, these voters would only get busier.
  */
 const REPEAT_AFTER_BEATS = 3
 /**
- * Maximum number of heartbeat intervals between two vote requests. So after a network partition has healed, a voter is
- * asked again within this time, even if its connection was never closed.
+ * Maximum number of heartbeat intervals between two vote requests. So after a network partition has healed, a voter
+ * gets another request within this time, even if its connection was never closed.
  */
 const REPEAT_BEATS_MAX = 8
 
 /**
- * Asks for votes or for pre-votes. A pre-vote only finds out whether an election would succeed. It does not bind any
- * voter or raise any term, so a replica that was cut off does not disturb the group when it returns (thesis section
- * 9.6). Voters that have not answered are asked again, because the connections of a starting cluster open one by one.
+ * The candidate role: requests votes or pre-votes. A pre-vote only finds out whether an election would succeed. It does
+ * not bind any voter or raise any term, so a replica that was isolated does not disturb the group when it returns
+ * (thesis section 9.6). Voters that have not replied get the request again, because the connections of a starting
+ * cluster open one by one.
  */
 export class Candidacy {
   readonly role: 'pre-candidate' | 'candidate'
@@ -29,12 +30,12 @@ export class Candidacy {
   readonly #answers = new Map<MemberId, boolean>()
   readonly #backoff: number
   #electionMs: number
-  /** When to ask again. The delay grows, so that slow voters are not flooded with requests. */
+  /** When to resend the vote requests. The delay grows, so that slow voters are not flooded with requests. */
   readonly #repeat: Backoff
 
   /**
    * @param transfer whether the leader told this replica to campaign
-   * @param wait `electionMs` is the time at which to give up and start over. `backoff` is the factor by which failed
+   * @param wait `electionMs` is the time at which to time out and start over. `backoff` is the factor by which failed
    * elections have lengthened that timeout
    */
   constructor(
@@ -54,7 +55,7 @@ export class Candidacy {
     this.#repeat.failed(state.nowMs)
   }
 
-  /** The time at which this candidate gives up and starts over. */
+  /** The time at which this candidate times out and starts over. */
   get electionMs(): number {
     return this.#electionMs
   }
@@ -64,7 +65,7 @@ export class Candidacy {
   }
 
   /**
-   * To be called when another candidate asks for votes in the same term. The votes are then split, and neither
+   * To be called when another candidate requests votes in the same term. The votes are then split, and neither
    * candidate gains anything by waiting for a whole timeout. Both start over soon, at random times, and whichever
    * starts first gets the other's pre-vote.
    */
@@ -91,15 +92,15 @@ export class Candidacy {
   }
 
   /**
-   * To be called when a connection to this member opened. The member is asked for its vote one heartbeat interval
-   * later, because it may notice the connection a little later than this node.
+   * To be called when a connection to this member opened. Its vote is requested one heartbeat interval later, because
+   * it may notice the connection a little later than this node.
    */
   memberConnected(member: MemberId): void {
     const { nowMs, options, voters } = this.#state
     if (!this.#answers.has(member) && voters.includes(member)) this.#repeat.endBy(nowMs + options.heartbeatMs)
   }
 
-  /** Asks every voter that has not answered. */
+  /** Sends a vote request to every voter that has not replied. */
   ask(): void {
     const { partition, log, voters, effects } = this.#state
     for (const member of voters.others) {

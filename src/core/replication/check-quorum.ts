@@ -1,11 +1,11 @@
 import type { GroupTuning } from './options.js'
 
 /**
- * Decides how long a leader stays in office without a fresh answer from a quorum (check-quorum, thesis section 6.2). A
- * leader stays as long as a quorum keeps answering, however slowly. Time in which the leader's own node stalled does
- * not count. If it counted, busy nodes with a thousand groups would lose all their leaderships, and the elections would
+ * Decides how long a leader stays in office without a fresh reply from a quorum (check-quorum, thesis section 6.2). A
+ * leader stays as long as a quorum keeps replying, however slowly. Time in which the leader's own node stalled does not
+ * count. If it counted, busy nodes with a thousand groups would lose all their leaderships, and the elections would
  * make them even busier. But after a stall of a whole election timeout, the other members have probably elected another
- * leader. In that case, the old leader stays only if a quorum has answered it recently, which `Leadership.hearsLeader`
+ * leader. In that case, the old leader stays only if a quorum has replied recently, which `Leadership.hearsLeader`
  * checks.
  */
 export class CheckQuorum {
@@ -40,7 +40,7 @@ export class CheckQuorum {
 
   /**
    * To be called when the group becomes quiescent. The leader stops sending heartbeats. When it resumes, its followers
-   * get a whole election timeout to answer.
+   * get a whole election timeout to reply.
    */
   suspend(): void {
     this.#isSuspended = true
@@ -60,7 +60,7 @@ export class CheckQuorum {
     return this.#isSuspended && nowMs - heardMs < electionTimeoutMsMin && nowMs - contactMs < 2 * electionTimeoutMsMin
   }
 
-  /** Whether the leader stays in office even without a recent answer from a quorum. */
+  /** Whether the leader stays in office even without a recent reply from a quorum. */
   mayLead(nowMs: number): boolean {
     return nowMs < this.#endsAtMs
   }

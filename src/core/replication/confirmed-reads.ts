@@ -25,7 +25,9 @@ export class ConfirmedReads {
     })
   }
 
-  /** Moves all waiting reads into `refused`, because this replica has lost its state and cannot answer for a while. */
+  /**
+   * Moves all waiting reads into `refused`, because this replica has lost its state and cannot serve reads for a while.
+   */
   refuse(refused: number[]): void {
     for (const { ids } of this.#waiting) refused.push(...ids)
     this.#waiting = []

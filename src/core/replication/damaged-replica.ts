@@ -38,7 +38,7 @@ export class DamagedReplica {
     return this.#retiredIndex
   }
 
-  /** @returns the answer, if any */
+  /** @returns the reply, if any */
   step(from: MemberId, message: ReplicationMessage): ReplicationMessage | undefined {
     if (message.kind === 'removal-notice' && message.index > this.#heardIndex) this.#retiredIndex = message.index
     if (message.kind !== 'append') return undefined
@@ -52,7 +52,7 @@ export class DamagedReplica {
   }
 
   /**
-   * Asks members whether this replica was removed. Call this only if the cluster map (the replicated list of members
+   * Queries members whether this replica was removed. Call this only if the cluster map (the replicated list of members
    * and partitions) assigns no replica of the partition to this node. Otherwise a member that lags behind could report
    * a removal, because it does not know yet that this replica was added.
    */

@@ -45,7 +45,7 @@ export interface LogStart extends LogPosition {
 }
 
 /**
- * The actions that a Raft group asks of its caller after one or more inputs. They must be carried out in the order of
+ * The actions that a Raft group requires of its caller after one or more inputs. They must be executed in the order of
  * the fields.
  */
 export interface GroupEffects {
@@ -65,11 +65,11 @@ export interface GroupEffects {
   readonly becameLeader: boolean
   /** Entries to be applied now, in this order. Each entry is returned only once in the life of the process. */
   readonly committed: readonly LogEntry[]
-  /** Reads that may be answered once `committed` is applied. */
+  /** Reads that may be served once `committed` is applied. */
   readonly readsReady: readonly number[]
   /**
    * Reads that were not confirmed: the leader is unknown or changed, or this replica is installing a snapshot. The
-   * caller may ask again.
+   * caller may retry.
    */
   readonly readsRefused: readonly number[]
   /** Followers to which the caller must send a snapshot of the applied state, unless it is already sending them one. */

@@ -5,7 +5,7 @@ import type { ReplicaState } from './replica-state.js'
 
 /**
  * Tells a leader whether a quorum has capacity (free disk space, and a log below its size limit) for more entries,
- * according to the followers' newest answers (FLOW.md, "Full disks").
+ * according to the followers' newest replies (FLOW.md, "Full disks").
  */
 export class FollowersFreeSpace {
   readonly #state: ReplicaState

@@ -15,7 +15,7 @@ export class Following {
   readonly #state: ReplicaState
   #leader: MemberId | undefined
   /**
-   * Whether this replica may refuse votes because it has heard from the leader recently. False after a hint that the
+   * Whether this replica may reject votes because it has heard from the leader recently. False after a hint that the
    * leader is lost, such as a closed connection.
    */
   #isTrusted = false
@@ -34,16 +34,16 @@ export class Following {
   #matchedIndex = toLogIndex(0)
   /**
    * The newest round number seen in an append. The leader numbers its rounds of appends, and followers echo the number
-   * in their answers.
+   * in their replies.
    */
   #round = 0
-  /** The refusal to be sent to the leader, if any. */
+  /** The rejection to be sent to the leader, if any. */
   #refusal: { readonly index: LogIndex; readonly hintTerm: Term } | undefined
-  /** Whether to answer even if `#matchedIndex` and `#round` are the same as in the last answer. */
+  /** Whether to reply even if `#matchedIndex` and `#round` are the same as in the last reply. */
   #mustAnswer = false
   /** The highest read index that the leader has returned for a read. The log is committed at least up to this index. */
   #confirmedIndex = toLogIndex(0)
-  /** The index and the round in the last answer to the leader. */
+  /** The index and the round in the last reply to the leader. */
   #answeredIndex = toLogIndex(0)
   #answeredRound = 0
 
@@ -98,7 +98,7 @@ export class Following {
     return Math.min(this.electionMs, this.reads.repeatMs)
   }
 
-  /** Whether a leader was heard recently enough to refuse elections. */
+  /** Whether a leader was heard recently enough to reject elections. */
   get hearsLeader(): boolean {
     return (
       this.#leader !== undefined &&
@@ -153,7 +153,7 @@ export class Following {
     if (electionMs < this.#electionMs) this.#electionMs = electionMs
   }
 
-  /** Repeats read requests that may be lost. */
+  /** Resends read requests that may be lost. */
   repeatIfDue(): void {
     if (this.#leader !== undefined && this.#state.nowMs >= this.reads.repeatMs) this.reads.repeat(this.#leader)
   }
@@ -178,7 +178,7 @@ export class Following {
   }
 
   /**
-   * To be called on a hint that the leader is lost. This replica campaigns early, and no longer refuses votes because
+   * To be called on a hint that the leader is lost. This replica campaigns early, and no longer rejects votes because
    * of that leader.
    */
   leaderLost(): void {
@@ -217,8 +217,8 @@ export class Following {
       this.#offeredSession = message.quiesceSession
     this.#matched(outcome.index)
     this.#commitConfirmed()
-    // A repeated append is answered again, since the first answer may be lost. An empty append that only brings a new
-    // commit index needs no answer.
+    // A duplicate append gets another reply, since the first reply may be lost. An empty append that only brings a new
+    // commit index needs no reply.
     if (message.entries.length > 0) this.#mustAnswer = true
     if (this.#refusal !== undefined && this.#refusal.index <= outcome.index) {
       this.#refusal = undefined
@@ -227,7 +227,7 @@ export class Following {
   }
 
   /**
-   * To be called when the free space on this replica's disk has changed. The leader must know, so `collect` answers
+   * To be called when the free space on this replica's disk has changed. The leader must know, so `collect` replies
    * even if nothing else is due.
    */
   freeSpaceChanged(): void {
@@ -268,9 +268,9 @@ export class Following {
   }
 
   /**
-   * Answers the appends that were received since the last call. A new round is answered at once, because reads and
-   * check-quorum need the answer and should not wait for a disk. That answer confirms only the entries that are already
-   * durable; the rest are confirmed once they are.
+   * Replies to the appends that were received since the last call. A new round is acknowledged at once, because reads
+   * and check-quorum need the reply and should not wait for a disk. That reply confirms only the entries that are
+   * already durable; the rest are confirmed once they are.
    */
   collect(): void {
     if (this.#leader === undefined) return
@@ -337,7 +337,7 @@ export class Following {
 
   /**
    * Becomes quiescent if the leader has offered it, the log ends at `index`, and all of the log is durable and
-   * committed. Returns the session id to send in the answer, or 0 if this replica stays awake.
+   * committed. Returns the session id to send in the reply, or 0 if this replica stays awake.
    */
   #quiesce(index: LogIndex): number {
     const { log, commitIndex, installing, liveness, partition, term, nowMs } = this.#state

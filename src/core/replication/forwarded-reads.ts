@@ -1,14 +1,14 @@
 import type { LogIndex, MemberId } from '../../base/index.js'
 import type { ReplicaState } from './replica-state.js'
 
-/** Maximum number of unanswered read requests. Further reads are collected for the next request. */
+/** Maximum number of pending read requests. Further reads are collected for the next request. */
 const REQUESTS_MAX = 64
 
 /**
- * A follower's linearizable reads. The follower asks its leader for a read index, and answers the reads once that index
- * is applied (thesis section 6.4). All reads that arrive between two calls of `ask` share one request. Messages can be
- * lost, so a request is repeated under the same number until it is answered. After a restart, the replica uses
- * different numbers. Otherwise it could accept a late answer to a request from before the restart, and get a read index
+ * A follower's linearizable reads. The follower requests a read index from its leader, and serves the reads once that
+ * index is applied (thesis section 6.4). All reads that arrive between two calls of `ask` share one request. Messages
+ * can be lost, so a request is resent under the same number until its reply arrives. After a restart, the replica uses
+ * different numbers. Otherwise it could accept a late reply to a request from before the restart, and get a read index
  * that is too low.
  */
 export class ForwardedReads {
@@ -25,12 +25,12 @@ export class ForwardedReads {
     this.#nextRequest = state.random.uint32() * 0x10000
   }
 
-  /** The time at which unanswered requests are repeated; Infinity if there are none. */
+  /** The time at which pending requests are resent; Infinity if there are none. */
   get repeatMs(): number {
     return this.#requests.size > 0 ? this.#repeatMs : Infinity
   }
 
-  /** The number of reads not sent yet, plus the number of unanswered requests. */
+  /** The number of reads not sent yet, plus the number of pending requests. */
   get count(): number {
     return this.#unsentReads.length + this.#requests.size
   }
@@ -69,7 +69,7 @@ export class ForwardedReads {
     else this.#state.effects.readsRefused.push(...ids)
   }
 
-  /** Refuses all reads, because the leader to which the requests were sent no longer leads. */
+  /** Rejects all reads, because the leader to which the requests were sent no longer leads. */
   refuseAll(): void {
     const { readsRefused } = this.#state.effects
     for (const ids of this.#requests.values()) readsRefused.push(...ids)

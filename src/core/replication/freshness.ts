@@ -6,8 +6,8 @@ import type { LogIndex, Term } from '../../base/index.js'
  *
  * A follower cannot see when a message was sent: an append may have waited for a minute in the buffers of a stopped
  * process. So the leader numbers its rounds of appends, and each append names the newest round for which the leader has
- * received this follower's answer. The follower knows the time T at which it sent that answer. The leader built the
- * append after receiving the answer, so the append carries the commit index that the leader had at some time after T.
+ * received this follower's reply. The follower knows the time T at which it sent that reply. The leader built the
+ * append after receiving the reply, so the append carries the commit index that the leader had at some time after T.
  * Once the follower has applied everything up to that commit index, its state is up to date as of T, however long
  * applying took.
  */
@@ -18,17 +18,17 @@ export class Freshness {
   /** The term that the rounds below belong to. */
   #term = 0
   /**
-   * The newest round that this replica has answered in this term. The number is kept while this replica asks for
+   * The newest round that this replica has acknowledged in this term. The number is kept while this replica requests
    * pre-votes, since it may follow the same leader again if the pre-vote fails.
    */
   #answeredRound = 0
   /**
-   * A round that this replica has answered, and when. Kept until an append shows that the leader got the answer. Only
-   * one is tracked at a time.
+   * A round that this replica has acknowledged, and when. Kept until an append shows that the leader got the reply.
+   * Only one is tracked at a time.
    */
   #timed: { readonly round: number; readonly atMs: number } | undefined
 
-  /** To be called when this replica answers a round of the leader of `term`. */
+  /** To be called when this replica acknowledges a round of the leader of `term`. */
   answered(term: Term, round: number, nowMs: number): void {
     this.#enter(term)
     if (round <= this.#answeredRound) return
@@ -37,9 +37,9 @@ export class Freshness {
   }
 
   /**
-   * To be called for each append. The append shows that the leader of `term` had already received this replica's answer
+   * To be called for each append. The append shows that the leader of `term` had already received this replica's reply
    * to `round` when it put the commit index `index` into the append.
-   * @param quorumAgeMs the time, in ms, from the leader's last confirmation by a quorum to the arrival of that answer
+   * @param quorumAgeMs the time, in ms, from the leader's last confirmation by a quorum to the arrival of that reply
    */
   heard(term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {
     this.#enter(term)
@@ -50,8 +50,8 @@ export class Freshness {
       this.#next ??= { index, asOfMs: this.#timed.atMs - quorumAgeMs }
       this.#timed = undefined
     }
-    // This replica may have answered this round before a restart. If it answers the round again, the time of the second
-    // answer must not count, because the leader may have received only the first.
+    // This replica may have acknowledged this round before a restart. If it acknowledges the round again, the time of
+    // the second reply must not count, because the leader may have received only the first.
     if (round > this.#answeredRound) this.#answeredRound = round
   }
 

@@ -194,7 +194,7 @@ export class GroupView {
       : [...role.followers].find((follower) => follower.neededFrom(startIndex, nowMs) === neededIndex)?.member
   }
 
-  /** Whether a follower that has answered within an election timeout still needs entries up to `index`. */
+  /** Whether a follower that has replied within an election timeout still needs entries up to `index`. */
   isNeededByAnswering(index: LogIndex): boolean {
     const {
       log: { startIndex },
@@ -242,7 +242,7 @@ export class GroupView {
     )
   }
 
-  /** Whether this replica leads and is handing leadership over. It then accepts no proposals. */
+  /** Whether this replica leads and is transferring leadership. It then accepts no proposals. */
   get isHandingOver(): boolean {
     return this.#roles.current.role === 'leader' && this.#roles.current.handover.isUnderWay
   }
@@ -264,7 +264,7 @@ export class GroupView {
 
   /**
    * Whether this replica leads, and needs a follower with a full log (one that has reached its size limit) to form a
-   * quorum. Clients' writes must then be refused.
+   * quorum. Clients' writes must then be rejected.
    */
   get needsFullLog(): boolean {
     const role = this.#roles.current

@@ -165,8 +165,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Asks members, by a pre-vote request, whether the group has removed this replica. If so, they answer with a removal
-   * notice.
+   * Sends members a pre-vote request to learn whether the group has removed this replica. If so, they reply with a
+   * removal notice.
    */
   askIfRemoved(members: readonly MemberId[], nowMs: number): void {
     this.#touch(nowMs)
@@ -224,7 +224,7 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * To be called when a connection to `member` opened. A candidate soon asks for that member's vote; a quiescent leader
+   * To be called when a connection to `member` opened. A candidate soon requests that member's vote; a quiescent leader
    * contacts the member.
    */
   memberConnected(member: MemberId, nowMs: number): void {
@@ -235,9 +235,9 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Hands leadership to the voter `to`. Pass undefined when this node is stopping: leadership then goes to the best
+   * Transfers leadership to the voter `to`. Pass undefined when this node is stopping: leadership then goes to the best
    * voter, and this replica does not take it back. Returns false if this replica does not lead, if no voter can take
-   * over, or if a handover has failed a short time ago.
+   * over, or if a leadership transfer has failed a short time ago.
    */
   transferLeadership(to: MemberId | undefined, nowMs: number): boolean {
     this.#touch(nowMs)
@@ -261,13 +261,13 @@ export class ReplicationGroup extends GroupView {
     if (role.role === 'leader' && fitness === 'unfit') role.handOverIfUnfit()
     // A quiescent leader would not learn that this replica can lead again. It may become the preferred voter later.
     if (role.role === 'follower' && fitness === 'fit') role.wake()
-    // Nor that it will stop soon.
+    // A quiescent leader would not learn that this node is draining either.
     if (role.role === 'follower' && beginsToDrain) role.wake()
   }
 
   /**
    * Sets how much free space this replica's disk has. To be called repeatedly while the disk is nearly full: on each
-   * such call, a leader checks again whether it can hand leadership to another voter.
+   * such call, a leader checks again whether it can transfer leadership to another voter.
    */
   setFreeSpace(freeSpace: FreeSpace, nowMs: number): void {
     const state = this.#state
@@ -371,7 +371,7 @@ export class ReplicationGroup extends GroupView {
 
   /**
    * To be called when the state cannot be read, or cannot apply the next entry. This replica then discards the state
-   * and asks for a snapshot.
+   * and requests a snapshot.
    */
   discardState(nowMs: number): void {
     const state = this.#state
@@ -405,7 +405,7 @@ export class ReplicationGroup extends GroupView {
   /**
    * The effects of all inputs since the last call.
    * @param committedCountMax further committed entries are left for later calls (`hasUnapplied`), unless
-   * `learnCommitted` has asked for them. Meanwhile this replica tells its leader that it should not take over
+   * `learnCommitted` requires them. Meanwhile this replica tells its leader that it should not take over
    */
   takeEffects(committedCountMax = Infinity): GroupEffects {
     if (!this.#hasEffects && !this.hasUnapplied) return noEffects
@@ -417,7 +417,7 @@ export class ReplicationGroup extends GroupView {
     const effects = state.takeEffects(Math.max(this.#learnedIndex, state.appliedIndex + committedCountMax))
     const hadBacklog = state.hasBacklog
     state.hasBacklog = this.hasUnapplied
-    // As in `setFitness`.
+    // Wake the group, or a quiescent leader would not learn that this replica can lead again.
     if (hadBacklog && !state.hasBacklog && role.role === 'follower') role.wake()
     return effects
   }

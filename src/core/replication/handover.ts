@@ -4,9 +4,9 @@ import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Minimum number of election timeouts between a failed handover and the next attempt. A handover can fail, for example,
- * because the target's node is stopping. The pause matters because each failed attempt blocks proposals for one
- * election timeout.
+ * Minimum number of election timeouts between a failed leadership transfer and the next attempt. A leadership transfer
+ * can fail, for example, because the target's node is stopping. The pause matters because each failed attempt blocks
+ * proposals for one election timeout.
  */
 const RETRY_TIMEOUTS = 3
 
@@ -18,7 +18,7 @@ interface Transfer {
    */
   isDue: boolean
   /**
-   * Why the transfer began. `requested`: the caller asked for it. `return`: leadership returns to the preferred voter.
+   * Why the transfer began. `requested`: the caller requested it. `return`: leadership returns to the preferred voter.
    * `unfit`: this replica's node cannot do a leader's work.
    */
   readonly reason: 'requested' | 'return' | 'unfit'
@@ -26,12 +26,12 @@ interface Transfer {
 
 /**
  * Leadership transfer (thesis section 3.10): the leader accepts no more proposals, brings the target's log up to date,
- * and tells the target to campaign at once. It gives up after an election timeout, because no writes are possible
- * during the attempt.
+ * and tells the target to campaign at once. The transfer is aborted after an election timeout, because no writes are
+ * possible during the attempt.
  *
  * Two kinds of transfer begin automatically. Leadership returns to the preferred voter once that voter has kept up for
- * long enough. And a leader hands over if its node is unfit (its disk or event loop is too slow). That handover does
- * not wait for the leader's own disk writes to finish.
+ * long enough. And a leader transfers leadership if its node is unfit (its disk or event loop is too slow). That
+ * transfer does not wait for the leader's own disk writes to finish.
  */
 export class Handover {
   readonly #state: ReplicaState
@@ -44,7 +44,7 @@ export class Handover {
    * own delay (`ReturnDelay`).
    */
   #retryAtMs = -Infinity
-  /** Number of failed handovers with the reason `unfit`. */
+  /** Number of failed leadership transfers with the reason `unfit`. */
   #unfitHandoversFailed = 0
   /**
    * The last log index at the previous call of `handOverIfUnfit`, and the time of that call. If a voter has stored the
@@ -99,8 +99,8 @@ export class Handover {
   }
 
   /**
-   * Begins a handover to the voter `to`. A node that is stopping passes undefined, which selects the voter with the
-   * most complete log.
+   * Begins a leadership transfer to the voter `to`. A node that is stopping passes undefined, which selects the voter
+   * with the most complete log.
    * @returns false if there is no such voter, or if an attempt has failed a short time ago and this node is not
    * stopping
    */
@@ -116,9 +116,9 @@ export class Handover {
   }
 
   /**
-   * Hands over from an unfit node, if the other voters that are fit form a quorum. To count as fit, a voter must have
-   * stored everything that was in the log at the previous call. If all disks hang, perhaps on shared storage,
-   * leadership stays where it is.
+   * Transfers leadership away from an unfit node, if the other voters that are fit form a quorum. To count as fit, a
+   * voter must have stored everything that was in the log at the previous call. If all disks hang, perhaps on shared
+   * storage, leadership stays where it is.
    */
   handOverIfUnfit(): boolean {
     const { nowMs, log, voters, options, partition } = this.#state
@@ -152,8 +152,8 @@ export class Handover {
   }
 
   /**
-   * Gives up a handover that has taken too long. No proposals were accepted during the attempt, so the next attempt
-   * must not follow soon.
+   * Aborts a leadership transfer that has taken too long. No proposals were accepted during the attempt, so the next
+   * attempt must not follow soon.
    */
   giveUpIfDue(): void {
     const { nowMs, options, self } = this.#state
@@ -193,8 +193,8 @@ export class Handover {
   }
 
   /**
-   * Whether this leader is sending a learner its initial copy of the state. Another leader would have to start again
-   * from the beginning.
+   * Whether this leader is sending a learner its initial snapshot. Another leader would have to start again from the
+   * beginning.
    */
   get #isFillingLearner(): boolean {
     const { learners, nowMs } = this.#state

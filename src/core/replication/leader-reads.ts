@@ -3,18 +3,18 @@ import type { LogIndex, MemberId } from '../../base/index.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Maximum number of waiting read requests from followers. Further requests are dropped, and the followers repeat them.
+ * Maximum number of waiting read requests from followers. Further requests are dropped, and the followers resend them.
  */
 const FOLLOWER_REQUESTS_MAX = 4096
 /**
  * The longest time that a read waits for its round to begin. A round is how the leader confirms its leadership for
- * reads: it sends appends that carry the round's number, and a quorum must answer them.
+ * reads: it sends appends that carry the round's number, and a quorum must acknowledge them.
  *
  * Reads that arrive during a round are collected and share the next round. That round begins when the current one ends
  * (on a fast network), or `GATHER_MS` after the current one began (on a slow network, where rounds therefore overlap).
  */
 const GATHER_MS = 2
-/** Maximum number of batches that wait for their rounds. Further reads join the newest batch. */
+/** Maximum number of batches that wait for their rounds. Further reads are added to the newest batch. */
 const BATCHES_MAX = 256
 
 /** Reads that share a round. */
@@ -32,9 +32,9 @@ interface Batch {
 
 /**
  * ReadIndex (thesis section 6.4): the leader notes its commit index when a read arrives, begins a round, and waits
- * until a quorum has answered it. The quorum's answers show that no later leader had been elected when the read
- * arrived. The read is answered once the noted index is applied. A new leader does not know the commit index of the
- * group until it has committed an entry of its own term, so reads also wait for that commit.
+ * until a quorum has acknowledged it. The quorum's replies show that no later leader had been elected when the read
+ * arrived. The read is served once the noted index is applied. A new leader does not know the commit index of the group
+ * until it has committed an entry of its own term, so reads also wait for that commit.
  */
 export class LeaderReads {
   readonly #state: ReplicaState
@@ -82,8 +82,8 @@ export class LeaderReads {
       batch = { round: Infinity, index: undefined, ids: [], requests: [] }
       this.#batches.push(batch)
     }
-    // At `BATCHES_MAX`, the read may join a batch whose round has already begun. That round cannot confirm it, so the
-    // whole batch waits for the next.
+    // At `BATCHES_MAX`, the read may be added to a batch whose round has already begun. That round cannot confirm it,
+    // so the whole batch waits for the next.
     batch.round = Infinity
     batch.index = isReady ? this.#state.commitIndex : undefined
     return batch
@@ -114,8 +114,8 @@ export class LeaderReads {
   }
 
   /**
-   * To be called once an entry of this term is committed and a quorum (counting this replica) has answered `round`.
-   * @param round the answered round, or Infinity if the leader has a lease and needs no round
+   * To be called once an entry of this term is committed and a quorum (counting this replica) has acknowledged `round`.
+   * @param round the acknowledged round, or Infinity if the leader has a lease and needs no round
    * @returns whether this confirms any read
    */
   confirm(round: number): boolean {
@@ -138,7 +138,7 @@ export class LeaderReads {
   }
 
   /**
-   * To be called when the leadership ends. Refuses this replica's own reads. Followers need no answer, because they
+   * To be called when the leadership ends. Rejects this replica's own reads. Followers need no reply, because they
    * notice the change of leader themselves.
    */
   refuseAll(): void {

@@ -38,8 +38,8 @@ const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
  * is set to the first such time that is more than `LATE_BEAT` intervals away. If this were 1, sending one heartbeat a
  * little late would skip the next scheduled time.
  *
- * In each pair of nodes, one sends first and the other answers. The answering node adds half an interval to its timer.
- * So its answer, which counts as a heartbeat, usually goes out before the timer fires.
+ * In each pair of nodes, one sends first and the other replies. The replying node adds half an interval to its timer.
+ * So its reply, which counts as a heartbeat, usually goes out before the timer fires.
  */
 const LATE_BEAT = 0.9
 /**
@@ -87,8 +87,8 @@ class Link {
   }
 
   /**
-   * Whether this node answers the peer's heartbeats instead of sending first. The node with the greater session sends
-   * first.
+   * Whether this node replies to the peer's heartbeats instead of sending first. The node with the greater session
+   * sends first.
    */
   get isAnswering(): boolean {
     return this.session < this.peerSession
@@ -158,7 +158,7 @@ export class NodeLiveness {
     return link.session
   }
 
-  /** A follower accepts its leader's offer. Returns the session to send with the answer. */
+  /** A follower accepts its leader's offer. Returns the session to send with the reply. */
   acceptQuiescence(member: MemberId, peerSession: number, partition: PartitionId, term: Term, nowMs: number): number {
     this.#enterSession(member, this.#open(member, nowMs), peerSession, nowMs)
     // If a wake-up is still queued for this group and member, it comes from an earlier session. This offer supersedes

@@ -5,13 +5,13 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 export interface GroupTuning {
   /**
    * The interval in ms between a leader's heartbeats (default 100). A higher value means less idle traffic, but lost
-   * messages are noticed later, and lost read requests are repeated later. At most half of `electionTimeoutMsMin`, so
+   * messages are noticed later, and lost read requests are resent later. At most half of `electionTimeoutMsMin`, so
    * that a leader is not replaced because of one lost heartbeat.
    */
   readonly heartbeatMs: number
   /**
-   * The shortest election timeout in ms (default 1000). A voter that has heard from its leader within this time refuses
-   * to vote for another member, and a leader that has not heard from a quorum for this time steps down. A higher value
+   * The shortest election timeout in ms (default 1000). A voter that has heard from its leader within this time does
+   * not vote for another member, and a leader that has not heard from a quorum for this time steps down. A higher value
    * causes fewer false elections when event loops or disks stall; a lower one makes failover faster. The default is ten
    * heartbeats, since the timeout should be much longer than a broadcast takes (thesis section 9.3).
    */
@@ -29,20 +29,20 @@ export interface GroupTuning {
   readonly leaderLostDelayMsMax: number
   /**
    * How long the preferred leader (`preferred`) must have been responsive and caught up before leadership returns to
-   * it, in ms (default 1000). A higher value causes fewer handovers to and from a node that keeps failing; a lower one
-   * restores the configured placement sooner. If that node soon loses leadership again, the delay increases (backoff,
-   * see `ReturnDelay`).
+   * it, in ms (default 1000). A higher value causes fewer leadership transfers to and from a node that keeps failing; a
+   * lower one restores the configured placement sooner. If that node soon loses leadership again, the delay increases
+   * (backoff, see `ReturnDelay`).
    */
   readonly transferBackAfterMs: number
   /**
    * An upper bound on how much slower one member's clock runs than another's, in percent. The default, 0, means that no
    * bound is known. If there is a bound, followers promise not to elect another leader for a certain time. During that
-   * time, the leader answers reads without asking a quorum (READS.md, "Leases"). If clocks differ by more than the
+   * time, the leader serves reads without contacting a quorum (READS.md, "Leases"). If clocks differ by more than the
    * bound, reads may be stale. A higher value is safe with worse clocks; with a lower one, leases last a little longer.
    */
   readonly clockDriftPercentMax: number
   /**
-   * Maximum number of unanswered appends with entries to one follower (default 64). A higher value gives more
+   * Maximum number of unacknowledged appends with entries to one follower (default 64). A higher value gives more
    * throughput over long round trips; with a lower one, less has to be sent again after a loss. 1 is stop-and-wait.
    */
   readonly inflightAppendsMax: number
@@ -54,9 +54,9 @@ export interface GroupTuning {
    */
   readonly thriftyDelayMs: number
   /**
-   * Maximum payload bytes in unanswered appends to one member (default 8 MiB), added up over all groups that this node
-   * leads. The append that reaches the limit is still sent. A higher value gives more throughput; a lower one takes
-   * less memory for members on slow links or with slow disks.
+   * Maximum payload bytes in unacknowledged appends to one member (default 8 MiB), added up over all groups that this
+   * node leads. The append that reaches the limit is still sent. A higher value gives more throughput; a lower one
+   * takes less memory for members on slow links or with slow disks.
    */
   readonly inflightBytesMax: number
   /**
@@ -71,8 +71,8 @@ export interface GroupTuning {
    */
   readonly appendEntriesMax: number
   /**
-   * Maximum uncommitted payload bytes at a leader (default 16 MiB). Above this limit, `propose` refuses new entries.
-   * Under overload, a higher value means longer queues; a lower one means earlier refusals.
+   * Maximum uncommitted payload bytes at a leader (default 16 MiB). Above this limit, `propose` rejects new entries.
+   * Under overload, a higher value means longer queues; a lower one means earlier rejections.
    */
   readonly uncommittedBytesMax: number
   /**

@@ -7,24 +7,24 @@ import type { GroupOptions } from './options.js'
 
 /**
  * How a leader sends to one follower:
- * `probe`: it is not known where their logs agree. The leader sends one append, and the next one only after an answer
- * or when a heartbeat is due. `replicate`: the leader sends appends without waiting for answers, up to the limits on
- * unanswered appends. `snapshot`: the leader no longer has the entries that the follower needs. It only sends
+ * `probe`: it is not known where their logs agree. The leader sends one append, and the next one only after a reply or
+ * when a heartbeat is due. `replicate`: the leader sends appends without waiting for replies, up to the limits on
+ * unacknowledged appends. `snapshot`: the leader no longer has the entries that the follower needs. It only sends
  * heartbeats until the follower has installed a snapshot.
  */
 export type ProgressMode = 'probe' | 'replicate' | 'snapshot'
 
-/** A follower counts as silent once it has not answered for this many heartbeat intervals. */
+/** A follower counts as silent once it has not replied for this many heartbeat intervals. */
 const SILENT_HEARTBEATS = 3
 
 /**
- * The number of answers over which reply times are averaged. It is low, so that a pause is soon forgotten and a slower
+ * The number of replies over which reply times are averaged. It is low, so that a pause is soon forgotten and a slower
  * path soon noticed.
  */
 const REPLIES_AVERAGED = 8
 
 /**
- * One answer can raise the estimated round-trip time by at most this factor. That is enough to notice a slower network
+ * One reply can raise the estimated round-trip time by at most this factor. That is enough to notice a slower network
  * path within a minute.
  */
 const ROUND_TRIP_GROWTH = 1.01
@@ -42,7 +42,7 @@ export class Progress {
   /** The follower's log is durable and agrees with the leader's up to this index. */
   #matchIndex = toLogIndex(0)
   /**
-   * The leader stamps its appends with a growing number, called the round, and followers echo it in their answers. This
+   * The leader stamps its appends with a growing number, called the round, and followers echo it in their replies. This
    * is the newest round in which the follower accepted an append.
    */
   #acceptedRound = 0
@@ -60,20 +60,20 @@ export class Progress {
    * the idle groups that they share.)
    */
   contactMs: number
-  /** The time at which the first answer to `echoedRound` came. */
+  /** The time at which the first reply to `echoedRound` came. */
   echoedMs: number
   /**
-   * The time of the follower's newest answer or, before the first answer, the time at which this leader began to wait
-   * for it.
+   * The time of the follower's newest reply or, before the first reply, the time at which this leader began to wait for
+   * one.
    */
   answeredMs: number
   /** The time at which the first heartbeat after `echoedMs` was sent, or Infinity if none was sent yet. */
   askedMs = Infinity
   /** How much longer the follower may be silent, in ms, because its heartbeats are throttled. */
   throttledMs = 0
-  /** Whether the follower has ever answered this leader. */
+  /** Whether the follower has ever replied to this leader. */
   hasAnswered = false
-  /** Average time in ms that the follower takes to answer a heartbeat. */
+  /** Average time in ms that the follower takes to reply to a heartbeat. */
   replyMs = 0
   /** Estimated round-trip time in ms when no appends are queued in front of the message. */
   #roundTripMs = Infinity
@@ -86,7 +86,7 @@ export class Progress {
   promisedUntilMs = -Infinity
   /**
    * Whether the follower is quiescent (the group is idle and sends it no messages). Node heartbeats then count as its
-   * answers.
+   * replies.
    */
   isQuiescent = false
   /**
@@ -101,7 +101,7 @@ export class Progress {
    * data cannot compact its log, and only such a follower reports a full log.
    */
   isLogFull = false
-  /** Whether the follower's log or votes are damaged, as it has reported or its answers have shown. */
+  /** Whether the follower's log or votes are damaged, as it has reported or its replies have shown. */
   hasLostLog = false
   /** Whether the follower lacks entries but is sent none, since its disk or its log is full. */
   isSkipped = false
@@ -144,7 +144,7 @@ export class Progress {
   }
 
   /**
-   * Records what an answer says about the follower itself, unless a later round was answered already. Answers can
+   * Records what a reply says about the follower itself, unless a later round was acknowledged already. Replies can
    * overtake each other, and in a quiescent group no further one would correct an outdated report.
    */
   takeCondition({
@@ -159,15 +159,16 @@ export class Progress {
     this.wantsSnapshot = snapshotWanted
     this.hasLog = index > 0
     this.isUnfit = unfit || freeSpace !== 'ample'
-    // It has more free space than before.
+    // The follower has more free space than before.
     if (freeSpace !== this.freeSpace && (freeSpace === 'ample' || this.freeSpace === 'none')) this.snapshots.retry()
     this.freeSpace = freeSpace
     this.isLogFull = logFull
   }
 
   /**
-   * Records that the follower answered a heartbeat after `ms`. The heartbeat had to wait behind all appends in flight.
-   * @returns whether the answer came in time. If it was late, the caller has to lower the limit on bytes in flight.
+   * Records that the follower replied to a heartbeat after `ms`. The heartbeat had to wait behind all appends in
+   * flight.
+   * @returns whether the reply came in time. If it was late, the caller has to lower the limit on bytes in flight.
    * Otherwise heartbeats could be delayed so much that the follower considers its leader lost.
    */
   repliedAfter(ms: number): boolean {
@@ -176,7 +177,7 @@ export class Progress {
     return !this.isLate(ms)
   }
 
-  /** Whether an answer that takes `ms` is much later than a plain round trip. */
+  /** Whether a reply that takes `ms` is much later than a plain round trip. */
   isLate(ms: number): boolean {
     return ms - (this.#roundTripMs === Infinity ? 0 : this.#roundTripMs) >= this.#silentAfterMs / 2
   }
@@ -194,8 +195,8 @@ export class Progress {
   }
 
   /**
-   * Whether an answer is overdue. A quiescent follower gets more time, because node heartbeats are less frequent than
-   * the group's own.
+   * Whether a reply is overdue. A quiescent follower gets more time, because node heartbeats are less frequent than the
+   * group's own.
    */
   isSilent(nowMs: number): boolean {
     return (
@@ -211,7 +212,7 @@ export class Progress {
     return nowMs - this.answeredMs > this.#unreachableAfterMs
   }
 
-  /** Whether the follower answers, replicates and has the partition's state. */
+  /** Whether the follower is responsive, replicates and has the partition's state. */
   isFollowing(nowMs: number): boolean {
     return this.#mode === 'replicate' && !this.wantsSnapshot && !this.isSilent(nowMs)
   }
@@ -222,7 +223,7 @@ export class Progress {
   }
 
   /**
-   * The follower has confirmed that its log is durable up to `index`, in an answer to `round`. Returns whether that is
+   * The follower has confirmed that its log is durable up to `index`, in a reply to `round`. Returns whether that is
    * more than before.
    */
   accepted(index: LogIndex, round: number, startIndex: LogIndex): boolean {
@@ -242,22 +243,23 @@ export class Progress {
   }
 
   /**
-   * An append was refused; `agreedIndex` is the next position worth trying. Duplicate and late refusals change nothing.
+   * An append was rejected; `agreedIndex` is the next position worth trying. Duplicate and late rejections change
+   * nothing.
    */
   refused(agreedIndex: LogIndex): void {
     if (this.#mode === 'snapshot' || agreedIndex < this.#matchIndex) return
     const nextIndex = toLogIndex(agreedIndex + 1)
-    // A refusal names an earlier position than the append that it refuses, so each probe starts earlier than the one
-    // before, until the logs agree. A refusal that would not lower `#nextIndex` is a late answer to an older append.
+    // A rejection names an earlier position than the append that it rejects, so each probe starts earlier than the one
+    // before, until the logs agree. A rejection that would not lower `#nextIndex` is a late reply to an older append.
     if (nextIndex >= this.#nextIndex) return
     this.#nextIndex = nextIndex
     this.#enter('probe')
   }
 
   /**
-   * Whether a refusal shows that the follower has lost entries that it had confirmed. A position below `#matchIndex` is
-   * not enough to show this, because the refusal may be an old one that was delayed. So its round must also be newer
-   * than any round in which the follower accepted an append.
+   * Whether a rejection shows that the follower has lost entries that it had confirmed. A position below `#matchIndex`
+   * is not enough to show this, because the rejection may be an old one that was delayed. So its round must also be
+   * newer than any round in which the follower accepted an append.
    */
   hasRegressed(agreedIndex: LogIndex, round: number): boolean {
     return agreedIndex < this.#matchIndex && round > this.#acceptedRound
@@ -327,20 +329,20 @@ export interface FollowerView {
   readonly matchIndex: LogIndex
   readonly mode: ProgressMode
   /**
-   * The time of the follower's newest answer, or -Infinity if the follower has never answered this leader (its node may
-   * be gone).
+   * The time of the follower's newest reply, or -Infinity if the follower has never replied to this leader (its node
+   * may be gone).
    */
   readonly answeredMs: number
-  /** The time of the follower's newest answer or, if there is none, the time at which this leader began to wait. */
+  /** The time of the follower's newest reply or, if there is none, the time at which this leader began to wait. */
   readonly silentSinceMs: number
   readonly isLearner: boolean
-  /** Whether the follower answers, and has everything that was committed at the last heartbeat. */
+  /** Whether the follower is responsive, and has everything that was committed at the last heartbeat. */
   readonly isCaughtUp: boolean
   /** Whether the follower has the partition's state, as last reported. Otherwise it waits for a snapshot. */
   readonly hasState: boolean
   /**
-   * Whether the follower has an outdated copy of the state, which it would have to give up for a snapshot. False if the
-   * follower is up to date, has no copy, or has not answered.
+   * Whether the follower has an outdated copy of the state, which it would have to discard for a snapshot. False if the
+   * follower is up to date, has no copy, or has not replied.
    */
   readonly hasOldCopy: boolean
   /** Whether the follower is being sent the partition's state. */

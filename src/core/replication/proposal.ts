@@ -7,7 +7,7 @@ import type { LogIndex, Term } from '../../base/index.js'
 export type Proposal =
   | { readonly kind: 'accepted'; readonly term: Term; readonly index: LogIndex }
   /**
-   * Nothing was appended. `transferring`: leadership is being handed over. `overloaded`: too many bytes are
+   * Nothing was appended. `transferring`: leadership is being transferred. `overloaded`: too many bytes are
    * uncommitted.
    */
   | { readonly kind: 'refused'; readonly reason: 'not_leader' | 'transferring' | 'overloaded' }

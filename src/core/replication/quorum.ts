@@ -54,7 +54,7 @@ export class VoterSet {
     return sorted[this.quorumCount - 1] as number
   }
 
-  /** The result of an election so far. `answers`: the voters that have answered, and whether each granted its vote. */
+  /** The result of an election so far. `answers`: the voters that have replied, and whether each granted its vote. */
   verdict(answers: ReadonlyMap<MemberId, boolean>): Verdict {
     let granted = 0
     let refused = 0

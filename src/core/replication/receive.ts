@@ -37,7 +37,7 @@ export function receive(state: ReplicaState, roles: Roles, from: MemberId, messa
   }
   if (message.term > state.term && !enterNewerTerm(roles, message)) return
   if (message.term < state.term) {
-    // A leader or candidate of an older term learns of the newer term from this answer. It would not learn of it from
+    // A leader or candidate of an older term learns of the newer term from this reply. It would not learn of it from
     // pre-vote requests of this replica, because these do not raise a receiver's term.
     if (message.kind === 'append') roles.refuseAppend(from)
     else if (message.kind === 'vote-request') roles.refuseVote(from, message)

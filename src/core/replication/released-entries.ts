@@ -5,7 +5,7 @@ import type { LogEntry } from '../../../protocols/replication/index.js'
 /** Consecutive entries that were stored together. */
 export interface StoredRun {
   readonly lastIndex: LogIndex
-  /** Undefined if they cannot be read. */
+  /** Undefined if the entries cannot be read. */
   readonly entries: readonly LogEntry[] | undefined
 }
 

@@ -73,7 +73,7 @@ export class ReplicaState {
   /** Whether a leader's log contradicts what is committed here. Reset when this replica becomes the leader. */
   isContradicted = false
   /**
-   * Whether the node is stopping. This replica then hands leadership over, and neither campaigns nor takes leadership
+   * Whether the node is stopping. This replica then transfers leadership, and neither campaigns nor takes leadership
    * back.
    */
   isStopping = false

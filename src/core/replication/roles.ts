@@ -74,7 +74,7 @@ export class Roles {
   }
 
   /**
-   * Whether this replica refuses elections, because it leads or has heard from a leader recently (thesis section
+   * Whether this replica rejects elections, because it leads or has heard from a leader recently (thesis section
    * 4.2.3), or because a lease promise (a promise to the leader not to elect another leader) is still valid.
    */
   get hearsLeader(): boolean {
@@ -132,7 +132,7 @@ export class Roles {
   }
 
   /**
-   * Begins a campaign. With `pre-vote`, it first asks whether an election would succeed. `transfer` means that the
+   * Begins a campaign. With `pre-vote`, it first checks whether an election would succeed. `transfer` means that the
    * leader told this replica to campaign.
    */
   campaign(how: 'pre-vote' | 'election' | 'transfer'): void {
@@ -253,7 +253,7 @@ export class Roles {
       if (granted && !this.#hasYielded) this.#yieldTo(from, request)
       return
     }
-    // Stay silent instead of refusing, so that the candidate asks again. It would take a refusal as final for this
+    // Stay silent instead of rejecting, so that the candidate retries. It would take a rejection as final for this
     // term.
     if (this.#state.isBoundByPromise && !request.transfer) return
     if (this.#current.role === 'candidate') this.#current.onRival()
@@ -268,8 +268,8 @@ export class Roles {
   }
 
   /**
-   * Gives way to a rival, so that the votes are not split. A follower waits for another election timeout. A
-   * pre-candidate gives up if the rival ranks higher.
+   * Yields to a rival, so that the votes are not split. A follower waits for another election timeout. A pre-candidate
+   * withdraws if the rival ranks higher.
    */
   #yieldTo(rival: MemberId, request: VoteRequest): void {
     const role = this.#current

@@ -9,9 +9,9 @@ interface Checkpoint {
 
 /**
  * Numbers a leader's rounds of messages in one term. Each append carries the number of its round. Followers echo that
- * number in their answers, which proves that they were in the leader's term at some time after the round began. Read
- * indexes and check-quorum need this proof. The arrival time of an answer proves nothing, because the answer may have
- * been delayed (thesis sections 6.2, 6.4).
+ * number in their replies, which proves that they were in the leader's term at some time after the round began. Read
+ * indexes and check-quorum need this proof. The arrival time of a reply proves nothing, because the reply may have been
+ * delayed (thesis sections 6.2, 6.4).
  */
 export class Rounds {
   #newest = 0

@@ -7,13 +7,13 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/repli
  */
 const BYTES_MIN = 256 * 1024
 /**
- * Raft groups that may not send yet wait in a queue, and have to ask again. The first `RETRYING_COUNT` groups of the
- * queue ask after `RETRY_MS`, and all others after `RETRY_LATER_MS`.
+ * Raft groups that may not send yet wait in a queue, and have to retry. The first `RETRYING_COUNT` groups of the queue
+ * retry after `RETRY_MS`, and all others after `RETRY_LATER_MS`.
  */
 const RETRY_MS = 10
 const RETRYING_COUNT = 8
 const RETRY_LATER_MS = 100
-/** A group that has not asked again for this many ms loses its place in the queue. */
+/** A group that has not retried for this many ms loses its place in the queue. */
 const GIVEN_UP_MS = 300
 /**
  * If a group has not called `report` for this many ms, its bytes no longer count as in flight. That happens when this
@@ -22,7 +22,7 @@ const GIVEN_UP_MS = 300
 const OUTDATED_MS = 1000
 /**
  * There are two streams to each member: a regular one, and an urgent one for messages that must not wait behind
- * entries. The regular stream counts as backed up when at least `BYTES_MIN` bytes are in flight. If the answer to a
+ * entries. The regular stream counts as backed up when at least `BYTES_MIN` bytes are in flight. If the reply to a
  * heartbeat is overdue, `SLOW_SHARE * BYTES_MIN` bytes are enough. The stream then counts as backed up for this many
  * ms, so that messages do not constantly switch streams.
  */
@@ -53,7 +53,7 @@ export class SendWindow {
   #bytes = 0
   /** The bytes that each group has in flight, and the time of its report. */
   readonly #groups = new Map<PartitionId, { readonly bytes: number; readonly atMs: number }>()
-  /** The time at which each waiting group last asked. The first group in the map has waited longest. */
+  /** The time at which each waiting group last tried to send. The first group in the map has waited longest. */
   readonly #waiting = new Map<PartitionId, number>()
   /** Whether the window was full since the limit was last checked. */
   #wasFull = false
@@ -62,7 +62,7 @@ export class SendWindow {
   #checkedMs = -Infinity
   #backedUpUntilMs = -Infinity
   #overtakingUntilMs = -Infinity
-  /** The time of the member's newest answer to a heartbeat of any group. */
+  /** The time of the member's newest reply to a heartbeat of any group. */
   heardMs = -Infinity
   usedMs = -Infinity
 
@@ -94,7 +94,7 @@ export class SendWindow {
   }
 
   /**
-   * To be called when the answer to a heartbeat is overdue. If the entries in flight can be the cause, the next
+   * To be called when the reply to a heartbeat is overdue. If the entries in flight can be the cause, the next
    * heartbeats overtake them.
    */
   heartbeatOverdue(sentMs: number, nowMs: number): void {
@@ -109,7 +109,7 @@ export class SendWindow {
     return nowMs < this.#overtakingUntilMs
   }
 
-  /** Whether a group may send an append now. If not, it has to ask again after `retryAfterMs`. */
+  /** Whether a group may send an append now. If not, it has to retry after `retryAfterMs`. */
   admits(partition: PartitionId, nowMs: number): boolean {
     if (this.#bytes >= this.#bytesAllowed) this.#dropOutdated(nowMs)
     if (this.#bytes < this.#bytesAllowed && this.#isNext(partition, nowMs)) {
@@ -145,10 +145,10 @@ export class SendWindow {
   }
 
   /**
-   * Adapts the limit when the member has answered a heartbeat. A late answer halves the limit, because heartbeats wait
-   * behind the bytes in flight. A prompt answer doubles it, but only if the window was full, because a window that
-   * never filled has not tested the limit (RFC 7661). Every group reports its answers here, but the limit changes at
-   * most once per round trip.
+   * Adapts the limit when the member has replied to a heartbeat. A late reply halves the limit, because heartbeats wait
+   * behind the bytes in flight. A prompt reply doubles it, but only if the window was full, because a window that never
+   * filled has not tested the limit (RFC 7661). Every group reports its replies here, but the limit changes at most
+   * once per round trip.
    * @param sentMs when the heartbeat was sent
    */
   adapt(isSoon: boolean, sentMs: number, nowMs: number): void {

@@ -22,7 +22,7 @@ const INDEX_MAX = 2 ** 53 - 2 ** 40
 /**
  * Whether to install a snapshot. A snapshot is accepted if it contains more than is committed here. A replica that has
  * lost its state (`installing`) also accepts an older snapshot, if that contains every entry that the replica had
- * applied before the loss. All snapshots are refused while this replica has committed entries that the leader lacks.
+ * applied before the loss. All snapshots are rejected while this replica has committed entries that the leader lacks.
  */
 export function canInstall(
   state: ReplicaState,

@@ -15,8 +15,8 @@ export class SnapshotSchedule {
   #isUnderWay = false
   #notBeforeMs = -Infinity
   /**
-   * Whether `retry` was called during the attempt that is under way. That may still fail for the old cause, and must
-   * then be repeated soon.
+   * Whether `retry` was called during the attempt in progress. That attempt may still fail for the old cause, and must
+   * then be retried soon.
    */
   #isOutdated = false
   #needsLogUntilMs = -Infinity
@@ -27,7 +27,7 @@ export class SnapshotSchedule {
   #fromIndex: LogIndex | undefined
   /**
    * The leader stamps its appends with a growing number, called the round. This field holds the round in which the
-   * follower finished reading the last snapshot. Answers to later rounds show whether the snapshot was installed.
+   * follower finished reading the last snapshot. Replies to later rounds show whether the snapshot was installed.
    * Infinity if the snapshot failed or its result is already known.
    */
   #readRound = Infinity
@@ -99,7 +99,7 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Handles the follower's newest answer. If the follower no longer needs a snapshot, the retry delay is reset. It is
+   * Handles the follower's newest reply. If the follower no longer needs a snapshot, the retry delay is reset. It is
    * also reset if the follower has read the last snapshot to its end but still needs one, so that the next is sent
    * immediately.
    */

@@ -9,20 +9,20 @@ import { hasCode } from './disk-errors.js'
 
 /** An empty file that is never deleted. */
 const CLAIM_FILE = 'node.claim'
-/** A claimant looks this often, and this many ms apart, whether its rivals have given way. */
+/** A claimant polls this many times, this many ms apart, for competing claims to be withdrawn. */
 const LOOK_COUNT_MAX = 50
 const LOOK_EVERY_MS = 20
-/** Where the system lists no descriptors, as on Windows, they are tried up to this far beyond the claimant's own. */
+/** If the system cannot list descriptors, as on Windows, this many numbers above the claimant's own are probed too. */
 const TRIED_DESCRIPTORS = 4096
 
 /**
- * Claims a directory among the threads of this process. LevelDB would refuse a second open too, but would then close
+ * Claims a directory among the threads of this process. LevelDB would reject a second open too, but would then close
  * its second descriptor of the LOCK file, which releases the POSIX lock that keeps other processes out
- * (`docs/internals/measured.md`, "How LevelDB's lock is lost").
+ * (`docs/internals/measurements.md`, "How LevelDB's lock is lost").
  *
  * A claim is an open descriptor of `CLAIM_FILE`: all threads and all copies of this package see the same descriptors,
  * and none outlives its process. A claimant opens one, and has won once it finds no other. Two cannot both win, because
- * the later one finds that of the earlier. The one with the higher number gives way, so they do not both lose.
+ * the later one finds that of the earlier. The one with the higher number withdraws, so they do not both lose.
  *
  * When a worker thread dies, Node.js awaits its file operations, then runs the cleanup hook that closes LevelDB, and
  * only then closes what `openSync` has opened. A `FileHandle` has no such place in the order.

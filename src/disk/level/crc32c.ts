@@ -16,7 +16,7 @@ export function crc32c(bytes: Uint8Array): number {
   return ~crc >>> 0
 }
 
-/** As LevelDB stores it: rotated and offset. */
+/** Masks a CRC as LevelDB does before storing it: a rotation plus a constant. */
 export const masked = (crc: number): number => (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0
 
 /**

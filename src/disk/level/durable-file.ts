@@ -15,7 +15,7 @@ export async function syncDirectory(directory: string): Promise<void> {
 
 /**
  * Creates a private directory and its missing parents, durably. It does not use the recursive `mkdir` of Node.js, which
- * never returns if the system answers ENOENT although the parent exists, as it does under /proc.
+ * never returns if the system returns ENOENT although the parent exists, as it does under /proc.
  */
 export async function makeDirectory(directory: string): Promise<void> {
   if (await isDirectory(directory)) return

@@ -28,9 +28,9 @@ export type Examination =
   | { readonly unusable: string; readonly advice?: string }
   | {
       readonly exists: boolean
-      /** The process that has written its id there, if that process is alive. */
+      /** The process id in the pid file, if that process is alive. */
       readonly holder: number | undefined
-      /** It once had a database, which is gone. */
+      /** Whether the directory once had a database that is now missing. */
       readonly isLost: boolean
       /** Undefined without a database that was written to. */
       readonly log: LogExamination | undefined
@@ -40,7 +40,7 @@ export type Examination =
       readonly exposed: readonly string[]
       readonly availableBytes: number
       readonly capacityBytes: number
-      /** A node takes no new values once less than this is free. */
+      /** A node rejects new values once fewer bytes than this are free. */
       readonly reserveBytes: number
       readonly fileSystem: 'memory' | 'network' | undefined
       /** The times of small durable writes in ms, the shortest first. Empty if there is too little space to try. */
@@ -84,10 +84,13 @@ export async function examineDirectory(directory: string, keyFile: string): Prom
   }
 }
 
-/** It does not look into folders: LevelDB's files get their modes from the umask, and are hidden by their folder. */
+/**
+ * Lists the entries that other users can access. Not recursive: LevelDB's files get their modes from the umask, and are
+ * protected by their folder.
+ */
 async function exposedIn(directory: string): Promise<string[]> {
   const names = ['.', ...(await readdir(directory)).sort()]
-  // A node may just delete it.
+  // A running node may delete an entry concurrently.
   const areOpen = await Promise.all(names.map((name) => stat(join(directory, name)).then(isOpenToOthers, () => false)))
   return names.filter((_, index) => areOpen[index])
 }

@@ -138,7 +138,7 @@ export class FreeSpaceMeter {
     return this.#aboveReserveBytes < this.#shortBytes
   }
 
-  /** Like `isShort`, but starts no measurement, so that an idle node can ask often. */
+  /** Like `isShort`, but starts no measurement, so that an idle node can poll it. */
   get wasShort(): boolean {
     return this.#lastAboveReserveBytes < this.#shortBytes
   }

@@ -40,7 +40,7 @@ const byFirstKey = (one: DiskUse, other: DiskUse): number =>
 const garbageBytesOf = ({ takenBytes, neededBytes }: Stretch): number => Math.max(0, takenBytes - neededBytes)
 
 /**
- * The ranges that are worth compacting, with adjacent ones joined. The result is empty if their total garbage is less
+ * The ranges that are worth compacting, with adjacent ones merged. The result is empty if their total garbage is less
  * than `toleratedBytes`.
  */
 export function worthCompacting(stretches: readonly Stretch[], toleratedBytes: number): KeyRange[] {

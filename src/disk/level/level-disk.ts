@@ -161,7 +161,7 @@ export class LevelDisk implements Disk {
   }
 
   /**
-   * Checks the tables that the start has left, in the background, and enables `checkTables`.
+   * Checks the tables that were not checked at startup, in the background, and enables `checkTables`.
    * @param failed called with damage that cannot be corrected. Reads may be wrong then, so the node has to stop
    */
   watchTables(failed: (error: DiskError) => void): void {
@@ -169,7 +169,7 @@ export class LevelDisk implements Disk {
     this.checkTables()
   }
 
-  /** Has LevelDB write what it has in memory to a table, and begin a new log. Does nothing if space is short. */
+  /** Flushes LevelDB's memtable to a table, which starts a new write-ahead log. Does nothing if space is short. */
   async renewLog(): Promise<void> {
     const beyond = Buffer.concat([LAST_KEY, LAST_KEY]) // so that no table is compacted
     if (this.freeSpace() === 'ample') await this.#database.compactRange(beyond, beyond)
@@ -182,7 +182,7 @@ export class LevelDisk implements Disk {
     this.#tableCheck ??= tables
       .run('background')
       .then(
-        () => (tables.hasCorrected ? this.writeSomething() : undefined), // which reopens the database
+        () => (tables.hasCorrected ? this.writeSomething() : undefined), // the write reopens the database
         (thrown: unknown) => {
           // Other errors, such as too many open files, leave the rest to the next check.
           if (thrown instanceof DiskError) this.#tablesFailed?.(thrown)

@@ -26,7 +26,7 @@ const SHORT_CHUNK_BYTES = 16 * 1024
 /**
  * Moving an iterator runs on the main thread, like a `get`, but may have to pass many deleted entries. Where it has
  * taken more than `SLOW_SEEK_MS`, reads get iterators of their own for `SLOW_FOR_MS`, which seek in the thread pool.
- * The place is named by a key's first `PLACE_BYTES`, which for a client's key are its bucket.
+ * The slow region is identified by a key's first `PLACE_BYTES`, which for a client's key are its bucket.
  */
 const SLOW_SEEK_MS = 10
 const SLOW_FOR_MS = 300_000

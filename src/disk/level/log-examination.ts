@@ -7,7 +7,9 @@ import { logDirectory } from './marker.js'
 /** No further file is opened after this many ms. The newest come first. */
 const READ_MS_MAX = 2000
 
-/** What the log's files show without the database, which alone knows which of them are needed. */
+/**
+ * The result of checking the log's files without opening the database, which alone records which of them are needed.
+ */
 export interface LogExamination {
   readonly fileCount: number
   /** The paths of the files that do not begin with their own first record. */
@@ -19,7 +21,7 @@ export interface LogExamination {
 }
 
 /**
- * Changes nothing, and a node may be using the files.
+ * Checks the headers of the segment files. Read-only, so a node may be running.
  * @throws the system's error if one cannot be opened for reading and writing
  */
 export async function examineLog(dataDirectory: string): Promise<LogExamination> {
@@ -44,7 +46,7 @@ export async function examineLog(dataDirectory: string): Promise<LogExamination>
   }
 }
 
-/** What a short file lacks is filled with zeros. */
+/** Reads a segment's first record header, padded with zeros if the file is shorter. */
 async function readHeader(path: string): Promise<Buffer> {
   const file = await open(path, 'r+')
   try {

@@ -25,7 +25,7 @@ export function recordsOf(file: Buffer): Buffer[] | undefined {
     for (let at = block; at + HEADER_BYTES <= end;) {
       const next = at + HEADER_BYTES + file.readUInt16LE(at + 4)
       const type = file[at + 6] as number
-      // Zeros count too, which LevelDB skips without a word.
+      // Zeros count as damage too, although LevelDB skips them silently.
       if (type > LAST || next > end || masked(crc32c(file.subarray(at + 6, next))) !== file.readUInt32LE(at)) {
         isDamaged = true
         break // the position of the next fragment in this block is unknown

@@ -8,7 +8,7 @@ const MARKER_TEXT = `{
 }
 `
 
-/** The version of all that a data directory holds. Until the first release it rises without a migration. */
+/** The format version of the data directory. Until the first release it is incremented without a migration. */
 const FORMAT = 1
 const FORMAT_TEXT = `{ "format": ${FORMAT} }\n`
 
@@ -30,7 +30,7 @@ export async function writeMarker(directory: string): Promise<void> {
   await writeFileDurably(markerFile(directory), MARKER_TEXT)
 }
 
-/** Says which format a new directory will have. To be called before anything else is stored in it. */
+/** Writes the format version into a new directory. To be called before anything else is stored in it. */
 export async function writeFormat(directory: string): Promise<void> {
   await writeFileDurably(formatFile(directory), FORMAT_TEXT)
 }
@@ -53,7 +53,7 @@ export interface DirectoryState {
   readonly remains: boolean
   /** Whether `writeFormat` was called. */
   readonly hasFormat: boolean
-  /** Whether it has a database that this version must not open. */
+  /** Whether the directory has a database in a format that this version must not open. */
   readonly isForeign: boolean
 }
 

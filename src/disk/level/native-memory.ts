@@ -8,7 +8,7 @@
  * buffers, and `MemoryGuard` sees them too.
  */
 const STAND_IN_BYTES = 1024 * 1024
-/** Several times as many as V8 lets pile up. */
+/** Several times as many buffers as V8 accumulates before it starts a full collection. */
 const STAND_IN_COUNT_MAX = 256
 /** Estimates, in bytes: an iterator with the first page of its list, and two `std::string`s with their allocations. */
 const ITERATOR_BYTES = 4096

@@ -135,7 +135,7 @@ export class NodeDisk extends SegmentLog {
     return chunks.flat()
   }
 
-  /** See `LevelDisk.reclaim`. Segments are emptied without being asked. */
+  /** See `LevelDisk.reclaim`. Segments are emptied automatically. */
   reclaim(uses: () => readonly DiskUse[]): void {
     this.database.reclaim(() => [...uses(), { ...REFERRERS_RANGE, neededBytes: Infinity }])
   }
@@ -172,7 +172,7 @@ export class NodeDisk extends SegmentLog {
     this.stopWaitingForSpace()
     await new Promise((resolve) => {
       this.finish(new DiskError('write_failed', 'the disk is closed'), resolve)
-    }) // if that fails, the log has it all
+    }) // on failure, the log still has every batch
     await this.startChecks.close()
     await this.#acknowledged.close()
     await this.#files.close()

@@ -10,8 +10,8 @@ export interface OpenFile {
 }
 
 /**
- * Keeps the files open that were used last. A descriptor is never closed while it is in use, because its number could
- * then mean another file.
+ * An LRU cache of open file descriptors. A descriptor is never closed while it is in use, because its number could then
+ * mean another file.
  */
 export class OpenFiles {
   readonly #flags: number

@@ -46,7 +46,7 @@ export async function openLevelDisk(
   }
 }
 
-/** The codes with which the system refuses to write. Under /proc, `mkdir` reports ENOENT. */
+/** The error codes for a location that is not writable. Under /proc, `mkdir` reports ENOENT. */
 const NOT_WRITABLE = ['EROFS', 'EACCES', 'EPERM', 'ENOENT']
 
 /** Creates the data directory if it is missing, and checks that this process may write in it. */
@@ -90,7 +90,7 @@ async function openClaimed(
   await checkReplayedLogs(directory).catch((thrown: unknown) => {
     throw thrown instanceof DecodeError ? damaged(directory, thrown) : thrown
   })
-  // Before LevelDB compacts them, which would give damaged bytes a correct checksum.
+  // Tables are verified before LevelDB compacts them, which would give damaged bytes a correct checksum.
   const tables = new TableChecks(directory, log)
   await tables.run('start')
   tables.hasCorrected = false

@@ -19,7 +19,7 @@ export interface LevelDiskOptions {
   /**
    * This many bytes are collected in memory and in one log file before they are written to a table. With a higher
    * value, there are fewer compactions. With a lower value, LevelDB's two write buffers take less memory, and a start
-   * after a crash is faster (`docs/internals/measured.md`, "Memory settings").
+   * after a crash is faster (`docs/internals/measurements.md`, "Memory settings").
    */
   readonly writeBufferBytes: number
   /**

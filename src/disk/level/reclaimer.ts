@@ -153,7 +153,7 @@ export class Reclaimer {
     for (const range of ranges) if (!(await this.#compact(range))) return
     const isWorthIt = (await this.#sizeOf(ranges)) < (1 - GARBAGE_SHARE_MIN / 2) * beforeBytes
     const msMax = this.#free.isShort ? SEARCH_INTERVAL_MS_MAX_SHORT : SEARCH_INTERVAL_MS_MAX
-    // The limit varies, so this goes on from the last interval, and not from a count of failures.
+    // The limit varies, so the backoff doubles the last interval instead of counting failures.
     this.#intervalMs = isWorthIt ? this.#intervalMsMin : doubling(this.#intervalMs, msMax)(2)
   }
 

@@ -20,7 +20,7 @@ const WAIT_MS_MAX = 5000
 
 /**
  * Recovers a database after the disk had no space for one of its files (a log, a table or the manifest). LevelDB then
- * either refuses all writes, or appends after a torn record. The remedy is to reopen the database. Reopening keeps all
+ * either rejects all writes, or appends after a torn record. The remedy is to reopen the database. Reopening keeps all
  * data that were durable, just like a restart after a crash: LevelDB writes the contents of its logs to new tables,
  * syncs them, and deletes incomplete tables. Until there is space for these new tables, the database stays open for
  * reads.

@@ -39,7 +39,7 @@ export async function checkReplayedLogs(directory: string): Promise<void> {
   const numbers = (await readdir(database).catch(() => [])).filter(isLog).map((name) => Number.parseInt(name, 10))
   const oldest = (await readManifest(database))?.logNumber ?? 0
   const replayed = numbers.filter((number) => number >= oldest).sort((one, other) => other - one)
-  // Also if the manifest has lost the record that says which table has that log's batches.
+  // This also detects a manifest that has lost the record of the table with that log's batches.
   if (oldest > 0 && replayed.length > 0 && !replayed.includes(oldest))
     throw new DecodeError(`${fileName(oldest, 'log')} is missing although a later one is there, or the manifest is old`)
   /** The sequence number of the first batch of the next log. A batch begins with that number and its size. */

@@ -10,7 +10,10 @@ import { databaseDirectory, inspectDirectory, writeFormat } from './marker.js'
 import { checkReplayedLogs } from './replayed-logs.js'
 import { readWholeFile } from './whole-file.js'
 
-/** Files change while they are read, and a checkpoint may end a problem. So it must show this often, with pauses. */
+/**
+ * An error is reported only after this many failed attempts, with pauses: files change while they are read, and a
+ * checkpoint may resolve it.
+ */
 const TRY_COUNT = 4
 const PAUSE_MS = 200
 
@@ -25,8 +28,8 @@ const unlessMissing = (error: unknown): undefined => {
 }
 
 /**
- * Makes the checks of a start while the node runs, because a running node never reads these files again. What memory
- * still has is written again (`DESIGN.md`, "When a file is damaged").
+ * Repeats the startup checks while the node runs, because a running node never reads these files again. Data that is
+ * still in memory is rewritten (`DESIGN.md`, "When a file is damaged").
  */
 export class StartChecks {
   readonly #directory: string
@@ -43,7 +46,9 @@ export class StartChecks {
     this.#log = log
   }
 
-  /** From now on, the file is written again if it differs from what it has now. @throws the system's error */
+  /**
+   * Remembers the file's current content, and restores it whenever a check finds it changed. @throws the system's error
+   */
   async keep(path: string): Promise<void> {
     this.#kept.set(path, await readWholeFile(path))
   }
@@ -62,14 +67,14 @@ export class StartChecks {
 
   async #run(): Promise<string | undefined> {
     if (this.#isClosed) return undefined
-    // Always, because a log that lacks its end looks intact.
+    // LevelDB's log is always rotated, because a truncated log looks intact.
     await this.#disk.database.renewLog()
     let problem = await this.#problem()
     for (let count = 1; problem !== undefined && count < TRY_COUNT; count++) {
       await pause(PAUSE_MS)
       problem = await this.#problem()
     }
-    // Not after a problem, which may mean that the directory is another node's by now.
+    // No file is restored after an error, which may mean that the directory now belongs to another node.
     if (problem !== undefined || this.#isClosed) return problem
     const rewritten = (file: string): void => this.#log.warn('a damaged file is written again', { file })
     if (!(await inspectDirectory(this.#directory)).hasFormat) {
@@ -89,7 +94,7 @@ export class StartChecks {
     try {
       const manifest = await readManifest(database)
       if (manifest === undefined) throw new DecodeError('CURRENT or the manifest is missing')
-      // Each opening names a log there.
+      // LevelDB records a log number in the manifest whenever it opens the database.
       if (manifest.logNumber === 0) throw new DecodeError('the manifest is damaged')
       await checkReplayedLogs(this.#directory)
       for (const [number, sizeBytes] of manifest.tables) {

@@ -11,7 +11,7 @@ import { databaseDirectory } from './marker.js'
 import { checkTable } from './table-file.js'
 import { readWholeFile } from './whole-file.js'
 
-/** A start checks the newest tables up to this many bytes, which takes less than a second, and leaves the rest. */
+/** At startup, only the newest tables are checked, up to this many bytes. That takes less than a second. */
 const START_BYTES_MAX = 256 * 1024 * 1024
 /** A step takes about 1 ms. With a pause after each, a check in the background reads 10 MB/s. */
 const STEP_BYTES = 256 * 1024
@@ -20,8 +20,8 @@ const PAUSE_MS = 25
 const IGNORE_FILE = 'ignore-damaged-tables'
 
 /**
- * Verifies the checksums of LevelDB's tables, which LevelDB does not. Those of our records cannot replace that: if a
- * key, an index or a filter is damaged, a lookup finds no record, or an older one that is intact.
+ * Verifies the checksums of LevelDB's tables, which LevelDB does not. The checksums of our records cannot replace that:
+ * if a key, an index or a filter is damaged, a lookup finds no record, or an older one that is intact.
  */
 export class TableChecks {
   /** Whether a table was corrected since LevelDB was opened, which may have the wrong bytes in memory. */
@@ -38,7 +38,7 @@ export class TableChecks {
   }
 
   /**
-   * Checks the tables that this round has left, the newest first. Changes nothing but single wrong bits.
+   * Checks the tables that remain in this round, the newest first. Changes nothing but single wrong bits.
    * @param pace `start` leaves the round unfinished if the database is large; `urgent` begins a new one
    * @throws {DiskError} `corrupt`, with the remedy
    */
@@ -71,7 +71,7 @@ export class TableChecks {
       }
       for (const offset of offsets) await this.#correct(path, file, offset)
     } catch (thrown) {
-      // A compaction has replaced it. If it is really missing, LevelDB reports that.
+      // A compaction has replaced the table. If it is really missing, LevelDB reports that.
       if (hasCode(thrown, 'ENOENT')) return
       if (!(thrown instanceof DecodeError) && !hasCode(thrown, 'EIO')) throw thrown
       const reason = `${path}: ${(thrown as Error).message}`

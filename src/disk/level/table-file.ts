@@ -29,7 +29,7 @@ export function* checkTable(file: Buffer, corrected: (offset: number) => void): 
     return block
   }
   const footer = new FormatReader(file.subarray(-FOOTER_BYTES))
-  // The first lists the filter's block, and the second the blocks of data.
+  // The metaindex block lists the filter block, and the index block lists the data blocks.
   for (const index of [checkedBlock(footer), checkedBlock(footer)]) {
     const stored = index.subarray(0, -TRAILER_BYTES)
     const entries = index[stored.length] === SNAPPY ? uncompressed(stored) : stored
@@ -42,7 +42,10 @@ export function* checkTable(file: Buffer, corrected: (offset: number) => void): 
   }
 }
 
-/** Only for bytes whose checksum is correct (https://github.com/google/snappy/blob/main/format_description.txt). */
+/**
+ * Decompresses a Snappy block. Only for bytes whose checksum is correct
+ * (https://github.com/google/snappy/blob/main/format_description.txt).
+ */
 function uncompressed(compressed: Buffer): Buffer {
   const reader = new FormatReader(compressed)
   const bytes = Buffer.alloc(reader.varint())

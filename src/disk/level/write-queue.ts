@@ -104,7 +104,7 @@ export class WriteQueue {
   }
 
   /**
-   * Refuses all later calls. Earlier writes are still completed, but clears are abandoned unless a write waits for
+   * Rejects all later calls. Earlier writes are still completed, but clears are abandoned unless a write waits for
    * them. A clear may take minutes, and the node will continue it after a restart. Resolves once nothing is running.
    */
   async close(refusal: DiskError): Promise<void> {

@@ -44,7 +44,7 @@ export function putCheckpoint({ salt, segment, offset }: Checkpoint): DiskOperat
   }
 }
 
-/** Undefined if the database is new. @throws {DiskError} */
+/** Reads the stored checkpoint. Returns undefined if the database is new. @throws {DiskError} */
 export function readCheckpoint(database: Pick<Disk, 'get'>): Checkpoint | undefined {
   const record = database.get(CHECKPOINT_KEY)
   return (
@@ -70,16 +70,16 @@ function referrersKey(segment: number, checkpoint: Position = { segment: 0, offs
   return key
 }
 
-/** The segment that a list is about, from the list's key. */
+/** Extracts the segment number from the key of a referrer list. */
 export const segmentOfList = (key: Uint8Array): number => Buffer.from(key).readUInt32BE(1)
 
-/** The lists of the segments `first` to `last`, both included. */
+/** The key range of the referrer lists of the segments `first` to `last`, both included. */
 export const referrersRange = (first: number, last: number): KeyRange => ({
   from: referrersKey(first),
   to: referrersKey(last + 1)
 })
 
-/** One list for each segment that the operations of a checkpoint refer to. */
+/** Builds one referrer list for each segment that the operations of a checkpoint refer to. */
 export function putReferrers(operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
   const lists = new Map<number, Referrer[]>()
   for (const operation of operations) {
@@ -103,8 +103,8 @@ export function putReferrers(operations: readonly DiskOperation[], checkpoint: P
 const LENGTH_FIELD = 2
 
 /**
- * How long a segment was when it ended. This is the first of the segment's lists, without any key, so it is deleted
- * with them.
+ * Stores a segment's final length. This is the first of the segment's lists, without any key, so it is deleted with
+ * them.
  */
 export function putLength({ segment, offset }: Position): DiskOperation {
   const key = referrersKey(segment)
@@ -117,7 +117,7 @@ export function putLength({ segment, offset }: Position): DiskOperation {
   }
 }
 
-/** In bytes; 0 if the segment was emptied. @throws {DiskError} */
+/** Reads a segment's final length in bytes; 0 if the segment was emptied. @throws {DiskError} */
 export function readLength(database: Pick<Disk, 'get'>, segment: number): number {
   const key = referrersKey(segment)
   const record = database.get(key)

@@ -29,8 +29,8 @@ const SAMPLE_COUNT = 64
 /** A step of emptying usually looks up this many keys, because each lookup blocks the event loop. */
 const LOOKUPS = 512
 /**
- * To keep up, it goes through its segment this many times as fast as others fill one, but with at most `LOOKUPS_MAX` in
- * a step.
+ * To keep up, the cleaner processes its segment this many times as fast as other writes fill one, with at most
+ * `LOOKUPS_MAX` lookups per step.
  */
 const KEEP_UP_FACTOR = 2
 const LOOKUPS_MAX = 4096
@@ -40,19 +40,19 @@ const LOOKUPS_MAX = 4096
  */
 const DEAD_LOOKUPS = 32
 /**
- * Steps are that short only until others have filled this share of a segment since the cleaner was last idle. Otherwise
- * it could fall behind.
+ * Steps are that short only until other writes have filled this share of a segment since the cleaner was last idle.
+ * Otherwise it could fall behind.
  */
 const SHORT_STEPS_SHARE = 1 / 8
 /** The log is quiet once no segment was filled for this many ticks. */
 const QUIET_TICKS = 10
 /**
- * A tick in which others append this share of a segment does not count: a slow machine at full load needs over
+ * A tick in which other writes append this share of a segment does not count: a slow machine at full load needs over
  * `QUIET_TICKS` to fill one.
  */
 const BUSY_TICK_SHARE = 1 / 32
 /**
- * A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead
+ * A move that takes this many ticks probably waits for space. The cleaner then continues without it, because dead
  * segments may have that space.
  */
 const MOVE_TICKS_MAX = 3
@@ -67,7 +67,7 @@ interface Emptying {
   readonly lists: readonly DiskEntry[]
   /** The keys that have not been looked up yet. One that was written several times is listed as often. */
   readonly keys: Uint8Array[]
-  /** How many there were at first. */
+  /** The initial number of keys to look up. */
   readonly keyCount: number
   /** `LogWriter.appendedBytes` at the last step. */
   appendedBytes: number
@@ -85,8 +85,8 @@ const listsRead = (first: number, last: number, countMax: number): RangeRead => 
 const isIn = (segment: number, piece: Piece): piece is Extent => isExtent(piece) && piece.segment === segment
 
 /**
- * Goes round the segments, estimates how much of each is live, and empties those with little: it appends that to the
- * log again.
+ * Garbage-collects the log. Visits the segments in rounds, estimates the live share of each, and empties mostly dead
+ * ones by appending their live values to the log again.
  */
 export class Cleaner {
   readonly #writer: LogWriter
@@ -108,7 +108,7 @@ export class Cleaner {
   #isWorking = false
   /** `LogWriter.appendedBytes` when the cleaner was last idle. */
   #idleAtBytes = 0
-  /** The move that the writer has, and for how many ticks. */
+  /** The move that is pending in the writer, and its age in ticks. */
   #move: { readonly segment: number; tickCount: number } | undefined
   #isShort = false
   /**
@@ -120,8 +120,8 @@ export class Cleaner {
   /** `LogWriter.appendedBytes` at the last tick. */
   #tickAtBytes = 0
   /**
-   * How many segments others had filled at the last checkpoint. The cleaner's own moves do not count, or it could keep
-   * itself busy.
+   * How many segments other writes had filled at the last checkpoint. The cleaner's own moves do not count, or it could
+   * keep itself busy.
    */
   #filledCount = 0
   readonly #reported = new Set<number>()
@@ -256,8 +256,8 @@ export class Cleaner {
   }
 
   /**
-   * Runs `work`, and leaves the segment for the next round if that returns false or fails. So what cannot be read is
-   * never given up.
+   * Runs `work`, and leaves the segment for the next round if that returns false or fails. So unreadable data is never
+   * discarded.
    */
   #continue(segment: number, work: () => boolean): void {
     const outcome = this.#writer.isRunning && attempt(work)
@@ -287,10 +287,12 @@ export class Cleaner {
       : !segments.wouldBeHeld(segment)
   }
 
-  /** Looks up the keys at evenly spaced bytes of the lists. @throws {DiskError} */
+  /**
+   * Estimates the live share by sampling keys at evenly spaced byte offsets of the referrer lists. @throws {DiskError}
+   */
   #isWorthEmptying(segment: number, referrers: readonly Referrer[]): boolean {
     const writtenBytes = attempt(() => this.#writer.segments.writtenBytes(segment))
-    if (writtenBytes instanceof DiskError) return true // if the file is gone, that reports its keys
+    if (writtenBytes instanceof DiskError) return true // emptying reports the keys of a missing file
     const liveBytesMax = this.#mayMoveFrom(segment) ? LIVE_SHARE_MAX[this.#mode] * writtenBytes : 0
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
     const isFull = this.#mode === 'full'
@@ -328,7 +330,7 @@ export class Cleaner {
   }
 
   /**
-   * Reads and moves the next live values: as many bytes as others have appended since the last step.
+   * Reads and moves the next live values: as many bytes as other writes have appended since the last step.
    * @throws {DiskError}
    */
   #step(emptying: Emptying): boolean {
@@ -381,8 +383,8 @@ export class Cleaner {
   }
 
   /**
-   * Calls neither function once the move is given up: its segment takes references again, so its values may be out of
-   * date.
+   * Queues a move. Neither callback runs once the move has timed out: its segment takes references again, so its values
+   * may be out of date.
    */
   #append(segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
     const move = (this.#move = { segment, tickCount: 0 })
@@ -410,7 +412,10 @@ export class Cleaner {
     return true
   }
 
-  /** Writes nothing, so it also works on a full disk. The lists go with the next checkpoint. @throws {DiskError} */
+  /**
+   * Releases an emptied segment. Writes nothing, so it also works on a full disk. The next checkpoint deletes the
+   * referrer lists. @throws {DiskError}
+   */
   #release({ segment, lists, hasMoved, damage }: Emptying): true {
     if (damage !== undefined) throw new DiskError('corrupt', damage)
     const { segments, overlay } = this.#writer

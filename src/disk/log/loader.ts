@@ -17,7 +17,7 @@ const isLoaded = ({ into, crc }: ExtentRead): boolean => crc32(into) === crc
 
 /** Reads values from segments. The buffers that it hands out are valid after `now` or `later`, unless `damaged`. */
 export class Loader {
-  /** By the identity of the keys that were given. */
+  /** The values that could not be loaded, keyed by the identity of their key buffers. */
   readonly damaged = new Map<Uint8Array, Damage>()
   readonly #files: SegmentFiles
   readonly #reads: ExtentRead[] = []
@@ -39,7 +39,7 @@ export class Loader {
     return stored
   }
 
-  /** @param pieces some of those of `stored` */
+  /** Returns one buffer for the concatenated chunks. @param pieces a subset of the chunks of `stored` */
   joined(stored: DiskEntry, pieces: readonly Piece[]): Uint8Array {
     const value = Buffer.allocUnsafe(sizeOf(pieces))
     let at = 0
@@ -58,7 +58,10 @@ export class Loader {
     return value
   }
 
-  /** @throws {DiskError} a `DamageError` if the files work, but a value cannot be read */
+  /**
+   * Executes the queued reads synchronously. @throws {DiskError} a `DamageError` if the files work, but a value cannot
+   * be read
+   */
   now(): void {
     for (const read of this.#reads) {
       const error = attempt(() => {
@@ -70,7 +73,7 @@ export class Loader {
     for (const damage of this.damaged.values()) throw new DamageError(damage)
   }
 
-  /** Damage is no error here. */
+  /** Executes the queued reads asynchronously. Damaged values are recorded in `damaged` and do not fail the call. */
   later(done: DiskDone): void {
     this.#files.readLater(this.#reads, (error) => {
       if (error?.code === 'corrupt') {

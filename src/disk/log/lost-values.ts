@@ -13,7 +13,7 @@ const RANGES_MAX = 64
 /** One step looks up this many keys, because lookups block the event loop. */
 const LOOKUPS = 512
 
-/** The lists of segments whose files have lost their bytes from `sizeBytes` on. */
+/** The referrer lists of segments whose files have lost their bytes from `sizeBytes` on. */
 interface Suspect extends KeyRange {
   /** Undefined if the files are missing. */
   readonly sizeBytes?: number
@@ -33,7 +33,7 @@ export class LostValues {
   #list: { readonly segment: number; readonly sizeBytes: number | undefined; readonly keys: Uint8Array[] } | undefined
   readonly #logged = new Set<number>()
 
-  /** Takes one lookup and one size for each file. */
+  /** Costs one database lookup and one size query per segment file. */
   constructor(writer: LogWriter, database: Disk, files: SegmentFiles, log: Logger) {
     this.#writer = writer
     this.#database = database

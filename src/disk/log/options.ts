@@ -16,8 +16,8 @@ export interface SegmentLogOptions {
    */
   readonly largeValueBytes: number
   /**
-   * The same for records of Raft logs and histories, which are rarely read, and for each part of a value. Below it, a
-   * reference saves too little.
+   * Like `largeValueBytes`, for records of Raft logs and histories, which are rarely read, and for each part of a
+   * value. Below it, a reference saves too little.
    */
   readonly extentBytesMin: number
   /**
@@ -30,12 +30,9 @@ export interface SegmentLogOptions {
    * are all different anyway. The cleaner decodes about as many listed keys in one step.
    */
   readonly bulkCountMin: number
-  /**
-   * Writes wait while the changes take this many bytes. With a higher value, a longer stall of the database goes
-   * unnoticed.
-   */
+  /** Writes stall once the memtable holds this many bytes. A higher value absorbs longer stalls of the database. */
   readonly overlayBytesMax: number
-  /** Writes wait while a start would have to read this many segments again. */
+  /** Writes stall while a restart would have to replay this many segments. */
   readonly replayedSegmentsMax: number
   /** How many emptied segments are kept to be recycled. */
   readonly spareCountMax: number

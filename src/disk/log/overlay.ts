@@ -12,9 +12,9 @@ const CHANGE_OVERHEAD_BYTES = 64
 type KeptRecord = Uint8Array | readonly DiskOperation[]
 
 /**
- * Changes in their order. Most stay encoded until someone asks, so that the garbage collector has few objects to keep.
- * The index holds only their places, because every table that a `Map` has outgrown keeps its contents alive
- * (`docs/internals/measured.md`, "What survives a young collection").
+ * An ordered list of changes. Most stay encoded until they are read, so that the garbage collector has few objects to
+ * keep. The index holds only their positions, because every table that a `Map` has outgrown keeps its contents alive
+ * (`docs/internals/measurements.md`, "Young-generation survivors").
  */
 class Layer {
   /** The records that no reader has needed yet. */
@@ -25,7 +25,7 @@ class Layer {
    */
   readonly #groups = new Map<number, DiskOperation[]>()
   readonly #decoded: DiskOperation[] = []
-  /** For each key, the place of its newest change that has left the records and groups. */
+  /** For each key, the position of its newest change that has left the records and groups. */
   #index: Map<string, number> | undefined
 
   add(record: KeptRecord): void {
@@ -107,7 +107,7 @@ const operationsOf = (record: KeptRecord): readonly DiskOperation[] =>
 /** The changes that are durable in the log, but may not be in the database yet: the newest one of each key. */
 export class Overlay {
   #waiting = new Layer()
-  /** Those of the checkpoint that is being written. */
+  /** The changes of the checkpoint that is being written. */
   #taken = new Layer()
   #waitingBytes = 0
   readonly #bulkCountMin: number
@@ -154,7 +154,7 @@ export class Overlay {
   }
 }
 
-/** The overlay as it was at one moment. */
+/** An immutable snapshot of the memtable. */
 export class FrozenOverlay {
   readonly #changes: ReadonlyMap<string, DiskOperation>
   #order: string[] | undefined
@@ -177,7 +177,7 @@ export class FrozenOverlay {
   }
 
   /**
-   * The entries of a range as readers get them.
+   * Merges the memtable's changes into the stored entries of a range.
    * @param stored all that the database has in it, in ascending order, or with `reverse` descending
    */
   layOver(stored: readonly DiskEntry[], range: KeyRange, reverse = false): DiskEntry[] {

@@ -20,7 +20,7 @@ export function divideAfter({ from, to }: KeyRange, last: Uint8Array, reverse = 
       ]
 }
 
-/** One read in progress. It needs another round if the overlay has deleted what the database found. */
+/** One read in progress. It needs another round if the memtable has deleted what the database found. */
 class Progress {
   readonly entries: RangeEntry[] = []
   sizeBytes = 0
@@ -47,7 +47,7 @@ class Progress {
     }
   }
 
-  /** Takes the database's answer to `next`. @throws {DiskError} */
+  /** Consumes the database's result for the read `next`. @throws {DiskError} */
   take({ entries, isExhausted }: RangeResult): void {
     const { reverse, countMax, bytesMax } = this.#read
     const last = entries.at(-1)
@@ -70,9 +70,9 @@ class Progress {
 }
 
 /**
- * `Disk.readRanges` over a database and an overlay. References are not loaded yet, but count with the sizes of their
+ * `Disk.readRanges` over a database and a memtable. References are not loaded yet, but count with the sizes of their
  * values.
- * @param readDatabase reads the same moment each time
+ * @param readDatabase must read from the same snapshot each time
  */
 export function readMerged(
   reads: readonly RangeRead[],

@@ -16,7 +16,7 @@ import { divideAfter, readMerged } from './range-reads.js'
 import type { RangesDone } from './range-reads.js'
 import { isReference, loadedSizeOf } from './reference.js'
 
-/** What is stored for a key: its value or a reference. @throws {DiskError} */
+/** Looks up a key's stored form: its value or a reference. @throws {DiskError} */
 export function storedValue(
   overlay: Pick<FrozenOverlay, 'get'>,
   database: Pick<Disk, 'get'>,
@@ -27,7 +27,7 @@ export function storedValue(
   return change.kind === 'put' ? change.value : undefined
 }
 
-/** The value for what is stored. Blocks while a reference is loaded. @throws {DiskError} */
+/** Resolves a stored form to its value. Blocks while a reference is loaded. @throws {DiskError} */
 export function loadedValue(
   files: SegmentFiles,
   key: Uint8Array,
@@ -40,7 +40,7 @@ export function loadedValue(
   return value
 }
 
-/** The database and the overlay of one moment, with the segments that they refer to. */
+/** A consistent snapshot of the database and the memtable, which retains the segments that they refer to. */
 export class LogReadView implements ReadView {
   readonly #database: Disk
   readonly #files: SegmentFiles

@@ -8,8 +8,9 @@ import type { Extent, Piece, Position } from './reference.js'
 import type { Segments } from './segments.js'
 
 /**
- * A client's large value comes in parts, so that the database keeps its head. A slightly smaller one comes in one piece
- * with its head, and stays in the database too: in a segment, damage would leave nothing to recognize a good copy by.
+ * A client's large value comes in parts, so that the database keeps its head. A slightly smaller one comes in one
+ * buffer with its head, and stays in the database too: in a segment, damage would leave nothing to recognize an intact
+ * replica of the value by.
  */
 const VALUE_HEAD_BYTES_MAX = 20
 
@@ -40,7 +41,7 @@ export class RecordBuilder {
   readonly #segments: Segments
   readonly #written: WrittenMemory
   readonly #options: SegmentLogOptions
-  /** Where the next extent goes. */
+  /** The offset at which the next extent is written. */
   #offset: number
 
   /** Begins the record that will be written at `segments.end`. */

@@ -22,7 +22,7 @@ export interface LogRecord {
   /** Where the next record begins. */
   readonly next: Position
   readonly operations: readonly DiskOperation[]
-  /** `encodeOperations` of them. */
+  /** The operations, as encoded by `encodeOperations`. */
   readonly encoded: Uint8Array
   /** The record's bytes. */
   readonly parts: readonly Uint8Array[]
@@ -112,7 +112,7 @@ export function decodeRecord(
   const end = start + file.readUInt32BE(at.offset + OPERATIONS_BYTES)
   if (end > file.length || crc32(file, 0, start, end) !== file.readUInt32BE(at.offset + OPERATIONS_CRC))
     return undefined
-  // A copy, or the operations would keep the whole file in memory.
+  // Copied, because a view would keep the entire file in memory.
   const encoded = Buffer.from(file.subarray(start, end))
   const operations = decodeOperations(encoded)
   const own = operations

@@ -1,10 +1,10 @@
-/** What the database has in place of a value whose bytes are in segments. */
+/** References: the database stores one in place of a value whose bytes are in segments. */
 import { Reader } from '../../base/index.js'
 import { decodeWithChecksum, encodeWithChecksum } from '../../core/disk-format/index.js'
 import type { Damage, DiskEntry, ValueHead } from '../../ports/index.js'
 import { attempt, decodeOrCorrupt } from './errors.js'
 
-/** A place in the log. Segments are numbered from 1, and no number is used twice. */
+/** A position in the log. Segments are numbered from 1, and no number is used twice. */
 export interface Position {
   readonly segment: number
   readonly offset: number
@@ -26,8 +26,8 @@ export const isExtent = (piece: Piece): piece is Extent => !(piece instanceof Ui
 export const sizeOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, { length }) => sum + length, 0)
 
 /**
- * A reference is checksum(4) ‖ `MARK` ‖ pieces. Other records have a format byte or a protobuf tag after their
- * checksum, and this is neither. So other values need no mark. A value that has the mark by chance is stored as a
+ * A reference is checksum(4), `MARK`, then the chunks. Other records have a format byte or a protobuf tag after their
+ * checksum, and `MARK` is neither. So other values need no mark. A value that has the mark by chance is stored as a
  * reference, however small it is.
  */
 const MARK = 0x7f
@@ -44,7 +44,7 @@ export const encodeReference = (key: Uint8Array, pieces: readonly Piece[]): Buff
     }
   })
 
-/** The pieces of a value as the database has it, whether it is a reference or not. @throws {DiskError} */
+/** Decodes a stored value into chunks, whether it is a reference or not. @throws {DiskError} */
 export function piecesOf({ key, value }: DiskEntry): Piece[] {
   if (!isReference(value)) return [value]
   return decodeOrCorrupt(() => decodeWithChecksum(key, value, readPieces))
@@ -67,7 +67,7 @@ function readPieces(reader: Reader): Piece[] {
   return pieces
 }
 
-/** The same, but a damaged reference counts as plain bytes. `Loader` reports it. */
+/** Like `piecesOf`, but a damaged reference counts as plain bytes. `Loader` reports it. */
 function piecesOrBytes(stored: DiskEntry): Piece[] {
   const pieces = attempt(() => piecesOf(stored))
   return Array.isArray(pieces) ? pieces : [stored.value]

@@ -35,7 +35,7 @@ export interface LogProgress {
 }
 
 export interface SegmentLogParts {
-  /** Nothing else may write to it. */
+  /** The backing database. Only the log may write to it. */
   readonly database: Disk
   readonly files: SegmentFiles
   readonly log: Logger
@@ -54,13 +54,13 @@ export class SegmentLog implements Disk {
   readonly #writer: LogWriter
   readonly #cleaner: Cleaner
   #listener: ((found: readonly Damage[]) => void) | undefined
-  /** Calls the listener with what `findLostValues` has found, and goes on with the search. */
+  /** Calls the listener with what `findLostValues` has found, and continues the search. */
   #reportLost: (() => void) | undefined
   #tickCount = 0
 
   /**
-   * Reads what the database lacks. Changes nothing before the first write or clear, which also begins the log of a new
-   * database.
+   * Replays the records after the last checkpoint. Changes nothing before the first write or clear, which also begins
+   * the log of a new database.
    * @throws {DiskError} `corrupt` with the name of the damaged or missing file
    */
   constructor(parts: SegmentLogParts, options: SegmentLogOptions) {
@@ -142,7 +142,10 @@ export class SegmentLog implements Disk {
       : { key, value: UNREADABLE, damage: { key, reason: loaded.message, bytes } }
   }
 
-  /** Why a start would refuse the newest segments, if it would. Begins a checkpoint then, which may make them old. */
+  /**
+   * Returns the error with which replay would fail at the next start, if any. In that case it begins a checkpoint, so
+   * that the damaged segments may no longer need replay.
+   */
   replayProblem(): string | undefined {
     const error = attempt(() => this.#writer.checkReplay())
     if (!(error instanceof DiskError) || error.code !== 'corrupt') return undefined
@@ -151,7 +154,8 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * A value without any check, with zeros for what cannot be read. Undefined if its reference is missing or damaged.
+   * Reads a value without verifying it, with zeros for unreadable bytes. Undefined if its reference is missing or
+   * damaged.
    */
   remainsOf(key: Uint8Array, value = storedValue(this.#writer.overlay, this.#parts.database, key)): Buffer | undefined {
     const pieces = value && attempt(() => piecesOf({ key, value }))
@@ -207,7 +211,7 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Refuses further writes with `refusal`. Calls back, perhaps at once, when the database has all earlier ones, or that
+   * Rejects further writes with `refusal`. Calls back, perhaps at once, when the database has all earlier ones, or that
    * has failed.
    */
   finish(refusal: DiskError, done: DiskDone): void {
@@ -215,7 +219,7 @@ export class SegmentLog implements Disk {
   }
 }
 
-/** The smallest range that contains all these, if there are any. */
+/** The smallest range that covers all of `ranges`. Undefined if there are none. */
 function spanOf(ranges: readonly KeyRange[]): KeyRange | undefined {
   if (ranges.length === 0) return undefined
   return ranges.reduce((span, { from, to }) => ({

@@ -15,7 +15,10 @@ interface Reader {
   readonly newestSegment: number
 }
 
-/** The life of the files: prepared, written, in use, emptied, held for readers, spare, and then recycled or removed. */
+/**
+ * Tracks the lifecycle of the segment files: prepared, written, in use, emptied, held for readers, spare, and then
+ * recycled or removed.
+ */
 export class Segments {
   /** Where the next record goes. Everything before it is durable. */
   end: Position
@@ -36,7 +39,7 @@ export class Segments {
   readonly #held = new Map<number, Set<Reader>>()
   readonly #spares: number[] = []
   #spareCountMax: number
-  /** The highest number that a file durably has. */
+  /** The highest segment number whose file is durable. */
   #newest: number
   #isPreparing = false
 
@@ -53,7 +56,7 @@ export class Segments {
     this.#newest = Math.max(checkpoint.segment, found.at(-1) ?? 0)
   }
 
-  /** Oldest first. */
+  /** The numbers of the segments in use, oldest first. */
   get inUse(): number[] {
     return [...this.#inUse.keys()]
   }
@@ -67,14 +70,14 @@ export class Segments {
   }
 
   /**
-   * Whether the segment cannot end, and is as long as a start may have to read. A file system without free inodes would
-   * let it outgrow its offsets.
+   * Whether the current segment cannot be closed and has reached the size limit for replay. Without this limit, it
+   * would overflow its offsets on a file system without free inodes.
    */
   get isOverlong(): boolean {
     return this.endsAt === Infinity && this.end.offset >= this.#options.replayedSegmentsMax * this.#options.segmentBytes
   }
 
-  /** The record at `end` is durable. */
+  /** Advances `end` once the record there is durable. */
   advance(next: Position): void {
     if (next.segment !== this.end.segment) this.#inUse.set(next.segment, undefined)
     this.end = next
@@ -101,15 +104,12 @@ export class Segments {
     return this.#inUse.has(segment) && segment !== this.emptying
   }
 
-  /** The record at `end` refers to a segment. */
+  /** Registers that the record at `end` refers to `segment`. */
   referTo(segment: number): void {
     if (this.#inUse.has(segment)) this.#inUse.set(segment, this.end)
   }
 
-  /**
-   * Whether no start would replay the segment, and the database had all its referrers, when its checkpoint was this
-   * one.
-   */
+  /** Whether, as of `checkpoint`, the segment needs no replay and the database has all its referrers. */
   isSettled(segment: number, checkpoint: Position): boolean {
     const referredAt = this.#inUse.get(segment)
     return segment < checkpoint.segment && (referredAt === undefined || isBefore(referredAt, checkpoint))
@@ -126,14 +126,14 @@ export class Segments {
     }
   }
 
-  /** Whether the segment would be kept for a reader for which an emptied one is kept already. */
+  /** Whether a reader that already retains an emptied segment would retain this one too. */
   wouldBeHeld(segment: number): boolean {
     for (const readers of this.#held.values())
       for (const reader of readers) if (reader.newestSegment >= segment) return true
     return false
   }
 
-  /** No key refers to the segment any more. */
+  /** Releases a segment to which no key refers any more. */
   release(segment: number): void {
     if (!this.#inUse.delete(segment)) return // only its lists were left
     this.#held.set(segment, new Set([...this.#readers].filter(({ newestSegment }) => segment <= newestSegment)))

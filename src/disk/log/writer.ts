@@ -25,7 +25,7 @@ interface Clear {
 export type Job =
   | Clear
   | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
-  /** The cleaner's. `build` is called when all earlier batches can be read, and no other is in progress. */
+  /** A job of the cleaner. `build` is called when all earlier batches can be read, and no other is in progress. */
   | { readonly kind: 'move'; readonly build: (record: RecordBuilder) => void; readonly done: DiskDone }
 
 /**
@@ -35,7 +35,7 @@ export type Job =
 export class LogWriter {
   readonly overlay: Overlay
   readonly segments: Segments
-  /** Bytes that this process has appended for others than the cleaner. */
+  /** Bytes that this process has appended, excluding the cleaner's moves. */
   appendedBytes = 0
   readonly #database: Disk
   readonly #files: SegmentFiles
@@ -43,16 +43,16 @@ export class LogWriter {
   readonly #checkpointed: () => void
   readonly #salt: number
   readonly #written = new WrittenMemory()
-  /** In the order of the calls. A batch stays here until it is durable. */
+  /** Pending jobs in FIFO order. A batch stays here until it is durable. */
   readonly #jobs: Job[] = []
   /**
-   * The clears whose turn has come, each with the position that the database has to reach first, or undefined once the
-   * database is deleting.
+   * The clears that have left the queue, each with the position that the database has to reach first, or undefined once
+   * the database is deleting.
    */
   readonly #clears = new Map<Clear, Position | undefined>()
-  /** What has to be durable before the first job. Until that job comes, the disk is only read. */
+  /** Setup writes that must be durable before the first job. Until that job arrives, the disk is only read. */
   readonly #preparations: Array<(done: DiskDone) => void> = []
-  /** Those of the segments that have ended since the last checkpoint began. */
+  /** The length records of the segments that have ended since the last checkpoint began. */
   readonly #lengths: DiskOperation[] = []
   #hasBegun = false
   #isAppending = false
@@ -61,7 +61,7 @@ export class LogWriter {
   #awaitsFile = false
   #failure: DiskError | undefined
   #whenClosed: DiskDone | undefined
-  /** The answer to all further jobs. */
+  /** Once set, all further jobs fail with this error. */
   #refusal: DiskError | undefined
 
   /**
@@ -141,7 +141,7 @@ export class LogWriter {
   }
 
   /**
-   * Refuses further jobs, and calls back when the database has all earlier batches, or that has failed. Does not wait
+   * Rejects further jobs, and calls back when the database has all earlier batches, or that has failed. Does not wait
    * for clears.
    */
   close(refusal: DiskError, done: DiskDone): void {
@@ -249,7 +249,7 @@ export class LogWriter {
     )
   }
 
-  /** @throws {DiskError} if a start would not find all that is durable */
+  /** @throws {DiskError} if a replay at startup would miss durable records */
   checkReplay(): void {
     const { checkpoint, end } = this.segments
     let reached = checkpoint
@@ -271,7 +271,7 @@ export class LogWriter {
       else this.#fail(error)
       this.#proceed()
     })
-    if (!this.#isAppending) this.#startJob() // it may have waited for space in the overlay
+    if (!this.#isAppending) this.#startJob() // a job may have waited for memtable space
   }
 
   #writeCheckpoint(done: DiskDone): void {

@@ -18,7 +18,7 @@ import { BatchMeter, WriteQueue } from '../level/index.js'
 const BTree = sortedBtree.default
 type Tree = InstanceType<typeof BTree<string, string>>
 
-/** What an entry takes besides its bytes: the headers of two strings, and their slots in a half-full leaf. */
+/** The memory overhead per entry: the headers of two strings, and their slots in a half-full leaf. */
 const ENTRY_OVERHEAD_BYTES = 80
 /** After a shortage, this share of the capacity has to be free again, so that trimming the log does not end it. */
 const MARGIN_SHARE = 1 / 32
@@ -44,7 +44,7 @@ export class MemoryDisk implements Disk {
   readonly #meter = new BatchMeter()
   readonly #queue = new WriteQueue({
     write: async (operations) => {
-      await nextIteration() // or a long clear would keep the event loop from all else
+      await nextIteration() // yield, so that a long clear does not block the event loop
       for (const operation of operations) this.#apply(operation)
     },
     nextKeys: ({ from, to }, after) => {
@@ -55,7 +55,7 @@ export class MemoryDisk implements Disk {
   #usedBytes = 0
   #isShort = false
 
-  /** @param memoryBytesMax the capacity. Writes beyond it succeed: the node refuses them before they get here */
+  /** @param memoryBytesMax the capacity. Writes beyond it succeed: the node rejects them before they get here */
   constructor(memoryBytesMax: number) {
     this.memoryBytesMax = memoryBytesMax
   }

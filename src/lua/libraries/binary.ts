@@ -3,7 +3,7 @@ import type { ByteString } from '../../../protocols/kv/index.js'
 
 const scratch = Buffer.alloc(8)
 
-/** The low bytes of a whole number, in two's complement. */
+/** The low bytes of an integer, in two's complement. */
 export function integerBytes(number: number | bigint, width: number): ByteString {
   if (width === 1 && typeof number === 'number') return String.fromCharCode(number & 0xff)
   scratch.writeBigUInt64BE(BigInt.asUintN(64, BigInt(number)))
@@ -12,7 +12,7 @@ export function integerBytes(number: number | bigint, width: number): ByteString
 
 export function integerOfBytes(bytes: ByteString, isSigned: boolean): number {
   const isNegative = isSigned && bytes.charCodeAt(0) >= 0x80
-  // In halves, so that it is rounded only once.
+  // Accumulates two halves, so that the result is rounded only once.
   let [high, low] = [0, 0]
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes.charCodeAt(at) ^ (isNegative ? 0xff : 0)

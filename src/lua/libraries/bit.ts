@@ -1,7 +1,7 @@
 /** The table `bit` (https://bitop.luajit.org/api.html). */
 import type { Library, LuaFunction, Stack } from '../stack.js'
 
-/** Adding this rounds a number to a whole one, which is then in the last bits of the sum. */
+/** Adding this constant rounds a number to an integer, which is then in the low bits of the sum. */
 const ROUNDER = 2 ** 52 + 2 ** 51
 const sum = new DataView(new ArrayBuffer(8))
 

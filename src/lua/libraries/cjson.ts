@@ -92,7 +92,7 @@ function encodeTable(lua: Stack, run: Run, table: number, depth: number): ByteSt
   return `{${lua.joined(parts, ',')}}`
 }
 
-/** The names that errors have for tokens. */
+/** The names of tokens in error messages. */
 const PUNCTUATION: Readonly<Record<string, string>> = {
   '{': 'T_OBJ_BEGIN',
   '}': 'T_OBJ_END',
@@ -105,7 +105,7 @@ const PUNCTUATION: Readonly<Record<string, string>> = {
 const SPACE = /[ \t\r\n]*/y
 const PLAIN = /[^"\\\0]*/y
 const WORD = /true|false|null/y
-/** More than JSON has, as C reads numbers. */
+/** Matches numbers as C parses them, a superset of JSON's syntax. */
 const NUMBER = /[+-]?(?:0x[\da-f]+|(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|inf(?:inity)?|nan)/iy
 const UNICODE = /\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\u(?!d[89a-f])[\da-f]{4}/iy
 const UNESCAPED: Readonly<Record<string, string>> = {
@@ -124,7 +124,7 @@ class Decoder {
   readonly #text: ByteString
   readonly #depthMax: number
   #at = 0
-  /** The present token: where it begins, its name or what is wrong with it, and its value. */
+  /** The current token: its offset, its name or an error message, and its value. */
   #start = 0
   #token = ''
   #value: ByteString | number | boolean = ''

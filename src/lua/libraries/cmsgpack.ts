@@ -8,7 +8,7 @@ import { floatBytes, floatOfBytes, integerBytes, integerOfBytes } from './binary
 /** Deeper tables are packed as nil. */
 const PACKED_DEPTH_MAX = 16
 const UNPACKED_DEPTH_MAX = 1000
-/** The first byte of each format. Those with twice the width follow it. */
+/** The first byte of each format. The next code is the same format with twice the width. */
 const CODE = {
   smallMap: 0x80,
   smallArray: 0x90,
@@ -27,7 +27,7 @@ const CODE = {
 
 const byte = String.fromCharCode
 
-/** A number in the narrowest of the formats from `code` on. */
+/** Encodes a number in the narrowest of the formats from `code` on. */
 function narrowest(code: number, width: number, number: number): ByteString {
   const fits = number < 0 ? number >= -(2 ** (8 * width - 1)) : number < 2 ** (8 * width)
   return fits ? byte(code) + integerBytes(number, width) : narrowest(code + 1, 2 * width, number)

@@ -41,7 +41,7 @@ function commandReply(lua: Stack, run: Run): Reply {
   try {
     return run.call.call(words, run.protocol, run.isReadOnly)
   } catch (thrown) {
-    // If the script cannot catch an error of Lua, one ends it, and the interpreter stays usable.
+    // If the script cannot catch a Lua error here, raising one aborts the script and keeps the interpreter usable.
     if (lua.machine.protectedDepth > 1) throw thrown
     run.interruption = { thrown }
     lua.machine.budget = undefined

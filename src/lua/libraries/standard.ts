@@ -66,7 +66,7 @@ export function baseLibrary(original: Originals): Library {
 const CONVERSION = /%([-+ #0]{0,5})(\d{0,2})(?:\.(\d{0,2}))?(.)/gs
 const RADIX: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 }
 
-/** As C's `printf` with 64 bits. */
+/** Formats a 64-bit integer as C's `printf` does. */
 function formatInteger(number: number, flags: string, width: number, precision: string | undefined, kind: string) {
   const isSigned = kind === 'd' || kind === 'i'
   const whole = BigInt(!isSigned && number >= 2 ** 63 && number < 2 ** 64 ? number : integerOf(number))

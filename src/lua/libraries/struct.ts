@@ -6,7 +6,7 @@ import { integerOf } from '../replies.js'
 import type { Library, Stack } from '../stack.js'
 import { floatBytes, floatOfBytes, integerBytes, integerOfBytes } from './binary.js'
 
-/** By option. `i`, `I` and `c` may be followed by another size. */
+/** Field sizes in bytes, by format option. `i`, `I` and `c` may be followed by another size. */
 const SIZES: Readonly<Record<string, number>> = {
   ...{ b: 1, B: 1, h: 2, H: 2, i: 4, I: 4, l: 8, L: 8, T: 8 },
   ...{ f: 4, d: 8, x: 1, c: 1, s: 0 }
@@ -17,7 +17,7 @@ const ALIGNMENT_MAX = 8
 interface Field {
   readonly option: string
   readonly size: number
-  /** The bytes that precede it if the last field ends at this offset. */
+  /** The number of padding bytes before this field, if the previous field ends at `offset`. */
   padding(offset: number): number
   /** Turns big-endian bytes into those of the field, and back. */
   ordered(bytes: ByteString): ByteString

@@ -6,7 +6,7 @@ import { createSecureContext } from 'node:tls'
 export interface TlsFiles {
   readonly cert: string
   readonly key: string
-  /** Undefined if clients are not asked for certificates. As a text, it has only the authorities that are in force. */
+  /** The CAs for client certificates; undefined if none are requested. As a text, it contains only the trusted CAs. */
   readonly ca: string | undefined
 }
 
@@ -24,7 +24,7 @@ export interface Credentials {
   readonly authorities: readonly string[]
 }
 
-/** What is wrong with one of the files, and what to do. It never quotes a file's content. */
+/** An error in one of the TLS files, with its remedy. Never quotes a file's content. */
 export interface CredentialsProblem {
   readonly file: TlsFileKind
   readonly message: string
@@ -56,8 +56,8 @@ const PEM_TEXT = /-----BEGIN|\n|^[A-Za-z\d+][A-Za-z\d+/]{63}/
 const NO_TRUST: Trust = { ca: undefined, authorities: [] }
 
 /**
- * Checks that the files are whole and fit together, and reports all problems. An expired certificate is none: the node
- * also serves its peers.
+ * Checks that the files are intact and match each other, and reports all errors. An expired certificate is not an
+ * error, because the node also serves its peers.
  */
 export function checkCredentials(paths: TlsFiles, read: Read): CredentialsResult {
   const files = new Files(paths, read)
@@ -90,7 +90,7 @@ const joined = (
   { ca, authorities }: Trust
 ): Credentials => ({ paths, texts: { cert, key, ca }, certificate, issuers, authorities })
 
-/** Reads the files, and collects their problems. */
+/** Reads the files, and collects their errors. */
 class Files {
   readonly paths: TlsFiles
   readonly problems: CredentialsProblem[] = []
@@ -105,7 +105,7 @@ class Files {
     this.problems.push({ file, message: `${WHAT[file]} "${this.paths[file] ?? ''}" ${text}` })
   }
 
-  /** Undefined if the file is not configured, cannot be read, or `parse` returns a problem. */
+  /** Undefined if the file is not configured, cannot be read, or `parse` returns an error. */
   load<Parsed extends object>(
     file: TlsFileKind,
     parse: (text: string) => Parsed | string
@@ -153,7 +153,7 @@ function pairIn(files: Files): Pair | undefined {
 }
 
 /**
- * The authorities are the whole certificates in the file, whatever else is wrong with it: a mistake in removing one
+ * The authorities are the intact certificates in the file, whatever else is wrong with it: a mistake in removing one
  * must not leave it trusted. TLS gets these and not the file's text, in which OpenSSL could find more.
  */
 function trustIn(files: Files): Trust | undefined {

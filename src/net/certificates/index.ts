@@ -1,5 +1,5 @@
 /**
- * The certificates of a node's ports for clients: making and checking them, and following their files
+ * The certificates of a node's ports for clients: making and checking them, and watching their files
  * (`docs/how-to/tls.md`).
  */
 export { checkCredentials, type Credentials, type TlsFileKind, type TlsFiles } from './credentials.js'

@@ -5,21 +5,21 @@ import type { Credentials } from './credentials.js'
 
 const DAY_MS = 86_400_000
 /**
- * A certificate's end is near in its last two weeks, or in the last sixth of its life if that is shorter. Tools renew
- * it when a third is left, so the warning means that this has failed.
+ * A certificate counts as expiring soon in its last two weeks, or in the last sixth of its life if that is shorter.
+ * Tools renew it when a third is left, so the warning means that this has failed.
  */
 const NEAR_MS_MAX = 14 * DAY_MS
 const NEAR_SHARE = 1 / 6
 
 /** The certificate that new connections get, as `/status` shows it. */
 export interface CertificateReport {
-  /** In ms since 1970. If an issuer's certificate in the same file expires earlier, it is that time. */
+  /** Unix time in ms. If an issuer's certificate in the same file expires earlier, it is that time. */
   readonly expiresAtMs: number
   /** SHA-256, as `openssl x509 -fingerprint -sha256` prints it. */
   readonly fingerprint: string
-  /** Whether clients are asked for certificates. */
+  /** Whether the server requests client certificates. */
   readonly clientCertificates: boolean
-  /** Set if the certificate is not valid now, or ends soon. */
+  /** Set if the certificate is not valid now, or expires soon. */
   readonly warning: string | undefined
   /** Why the files that are on the disk now are not used. */
   readonly reloadProblem: string | undefined
@@ -29,9 +29,9 @@ export interface CertificateReport {
 type Reading = ReadonlyMap<string, string | Error>
 
 /**
- * Follows the files of `network.tls`. It reads them again and again, since notifications of the file system miss
- * swapped symbolic links and network disks. A change counts once two readings in a row agree, so files that are being
- * written one after the other cause no warning.
+ * Watches the files of `network.tls`. It polls them, since notifications of the file system miss swapped symbolic links
+ * and network disks. A change counts once two readings in a row agree, so files that are being written one after the
+ * other cause no warning.
  */
 export class CredentialsWatcher {
   readonly #log: Logger
@@ -75,7 +75,7 @@ export class CredentialsWatcher {
     }
   }
 
-  /** Reads the files once. Each broken state of them is logged once, and a near end once a day. */
+  /** Reads the files once. Each broken state of them is logged once, and an upcoming expiry once a day. */
   async check(): Promise<void> {
     const { cert, key, ca } = this.#credentials.paths
     const reading = new Map<string, string | Error>()
@@ -134,7 +134,7 @@ export class CredentialsWatcher {
   }
 }
 
-/** Clients refuse a chain once any of its certificates has expired. */
+/** Clients reject a chain once any of its certificates has expired. */
 const firstToExpireOf = ({ certificate, issuers }: Credentials): Credentials['certificate'] =>
   issuers.reduce((first, each) => (Date.parse(each.validTo) < Date.parse(first.validTo) ? each : first), certificate)
 

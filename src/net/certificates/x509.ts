@@ -48,10 +48,10 @@ export interface CertificateOrder {
   readonly use: 'server' | 'client' | 'authority'
   /** Host names in ASCII, and IP addresses. */
   readonly hosts: readonly string[]
-  /** When it is valid, in ms since 1970. */
+  /** The validity period, as Unix time in ms. */
   readonly fromMs: number
   readonly toMs: number
-  /** Made by this function too. Without one, the certificate is self-signed. */
+  /** The signing CA, also created by `makeCertificate`. Without one, the certificate is self-signed. */
   readonly issuer?: KeyPair | undefined
 }
 
@@ -80,7 +80,7 @@ export function makeCertificate({ name, use, hosts, fromMs, toMs, issuer }: Cert
   const signatureAlgorithm = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 })
   const tbsCertificate = new TBSCertificate({
     version: Version.v3,
-    // The first byte keeps it positive, and free of leading zeros.
+    // The first byte keeps the serial number positive, and free of leading zeros.
     serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer,
     signature: signatureAlgorithm,
     issuer: nameOf(issuer?.name ?? name),

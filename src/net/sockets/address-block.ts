@@ -2,8 +2,8 @@ const IPV6_GROUP_COUNT = 8
 const PREFIX_GROUP_COUNT = 4
 
 /**
- * What counts as one client's address: an IPv4 address, or the first 64 bits of an IPv6 address, since a host can
- * choose the rest freely.
+ * Returns the address block that identifies one client: an IPv4 address, or the first 64 bits of an IPv6 address, since
+ * a host can choose the rest freely.
  * @param address in the form that a socket reports. Undefined if the client has disconnected
  */
 export function addressBlockOf(address: string | undefined = ''): string {

@@ -35,10 +35,10 @@ function firstExpiryMs(certificate: Partial<DetailedPeerCertificate>): number {
 export class CertifiedSockets {
   readonly #sockets = new Set<Socket>()
 
-  /** Notes the name of a client whose handshake has just ended, if it has one. */
+  /** Records the client's certified name, if any, once its handshake has completed. */
   add(socket: TLSSocket): void {
-    // Asked in any case: that clears the error which a wrong signature leaves in OpenSSL, and with which Node.js 20
-    // would fail the next read.
+    // Called unconditionally: that clears the error which a wrong signature leaves in OpenSSL, and with which Node.js
+    // 20 would fail the next read.
     const certificate = socket.getPeerCertificate(true) as Partial<DetailedPeerCertificate> | null
     // `authorized` alone proves nothing: it is also true for a resumed TLS 1.3 session that never had a certificate.
     const name: unknown = certificate?.subject?.CN
@@ -53,8 +53,8 @@ export class CertifiedSockets {
   }
 
   /**
-   * Closes them all. Node.js does not tell which authority has vouched for a client, so each has to prove its name
-   * again.
+   * Closes all tracked connections. Node.js does not tell which authority has vouched for a client, so each has to
+   * prove its name again.
    */
   revokeAll(): void {
     for (const socket of this.#sockets) {

@@ -5,7 +5,7 @@
 import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 
-/** What `net` keeps in a socket. Any field may be missing in another version of Node.js. */
+/** The internal handle of a `net.Socket`. Any field may be missing in another version of Node.js. */
 interface Handle {
   readonly writeQueueSize?: number
   readonly useUserBuffer?: (buffer: Buffer) => void
@@ -33,7 +33,7 @@ export const plainHandleOf = (socket: Inside): Handle | undefined =>
 export const inputHandleOf = (socket: Inside): Pick<Handle, 'useUserBuffer'> | undefined =>
   socket[CARRIER] === undefined ? plainHandleOf(socket) : (socket._handle ?? undefined)
 
-/** From now on a TCP socket carries TLS, and has no plain handle. */
+/** Marks a TCP socket as carrying TLS, so that `plainHandleOf` no longer returns its handle. */
 export function reserveForTls(carrier: Inside): void {
   carrier[CARRIES_TLS] = true
 }
@@ -53,9 +53,9 @@ export function keepStreamMethods(socket: Socket): void {
 }
 
 /**
- * A measure of the write under way, in bytes, which changes whenever the kernel takes a part of it. `writableLength`
- * falls only at its end, and one write may have all that was queued. TLS counts large pieces until they are wholly
- * written, so the rest of the present piece is added.
+ * A measure of the write in progress, in bytes, which changes whenever the kernel takes a part of it. `writableLength`
+ * falls only at its end, and one write may have all that was queued. TLS counts large chunks until they are completely
+ * written, so the rest of the current chunk is added.
  */
 export const restOfWriteBytes = (socket: Inside): number =>
   (socket._handle?.writeQueueSize ?? 0) + (socket[CARRIER]?._handle?.writeQueueSize ?? 0)

@@ -10,8 +10,8 @@ import { CertifiedSockets } from './certified-names.js'
 import { reserveForTls, setCarrier } from './handle.js'
 
 /**
- * Handshakes that begin in one turn of the event loop. Each takes a millisecond or more, and a crowd of clients must
- * not hold up heartbeats.
+ * The most handshakes that begin in one iteration of the event loop. Each takes a millisecond or more, and a burst of
+ * clients must not hold up heartbeats.
  */
 const STARTS_PER_TURN_MAX = 4
 
@@ -25,13 +25,18 @@ interface Handshake {
 export class Handshakes {
   readonly #log: Logger
   readonly #certified = new CertifiedSockets()
-  /** By `addressBlockOf`, so that a flood from one address does not delay the handshakes of others. */
+  /**
+   * Queued handshakes, by `addressBlockOf`, so that a flood from one address does not delay the handshakes of others.
+   */
   readonly #waiting = new FairQueue<string, Handshake>()
-  /** By `endsOf`, the only public link between a TLS socket and the TCP socket that it was made of. */
+  /**
+   * Handshakes in progress, by `endsOf`, the only public link between a TLS socket and the TCP socket that it was made
+   * of.
+   */
   readonly #begun = new Map<string, Handshake>()
   #isScheduled = false
   #authorities: readonly string[] = []
-  /** It never listens, and is given its connections. */
+  /** This TLS server never listens. Accepted connections are passed to it. */
   #server: Server
 
   constructor(credentials: Credentials, log: Logger) {
@@ -82,7 +87,7 @@ export class Handshakes {
     if (!carrier.readable || carrier.remoteAddress === undefined) return void carrier.destroy()
     this.#begun.set(endsOf(carrier), handshake)
     carrier.allowHalfOpen = false // a client that stops sending in mid-handshake has left
-    carrier.setNoDelay(true) // or the first answer would wait until the session tickets are acknowledged
+    carrier.setNoDelay(true) // or the first response would wait for the session tickets' ACK
     carrier.unshift(firstBytes)
     this.#server.emit('connection', carrier)
   }
@@ -95,7 +100,7 @@ export class Handshakes {
         requestCert: texts.ca !== undefined,
         rejectUnauthorized: false, // a client without a valid certificate may still have a token
         minVersion: 'TLSv1.2',
-        // It would cost a handshake each time, and could change the client's certificate.
+        // Renegotiation would cost a handshake each time, and could change the client's certificate.
         secureOptions: constants.SSL_OP_NO_RENEGOTIATION
       },
       (socket) => {

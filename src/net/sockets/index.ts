@@ -1,6 +1,6 @@
 /**
- * Listening and TLS for the front ends (HTTP and Redis). For them and the transport: reads with less work
- * than Node.js's streams need.
+ * Listening and TLS for the front ends (HTTP and Redis), and socket reads that are cheaper than Node.js streams, which
+ * the transport uses too.
  */
 export { addressBlockOf } from './address-block.js'
 export { certificateProblem, certifiedName } from './certified-names.js'

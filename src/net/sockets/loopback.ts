@@ -5,6 +5,6 @@ const LOOPBACK = /^(?:(?:::ffff:)?127\.|::1$)/
 /** Whether an address, in the form that a socket reports, is a loopback address. */
 export const isLoopbackAddress = (address: string): boolean => LOOPBACK.test(address)
 
-/** The same for a host as people write it: an IP address without brackets, or a name. */
+/** Like `isLoopbackAddress`, for a host as people write it: an IP address without brackets, or a name. */
 export const isLoopbackHost = (host: string): boolean =>
   host === 'localhost' || (isIP(host) !== 0 && isLoopbackAddress(host))

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net'
  * speaks.
  */
 export interface OtherProtocol {
-  /** How many connections it has. They count against the server's limit. */
+  /** The number of this protocol's connections. They count against the server's limit. */
   readonly connectionCount: number
   /**
    * Whether the connection is for this protocol, or undefined if more bytes are needed to tell.

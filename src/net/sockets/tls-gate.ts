@@ -10,20 +10,20 @@ import { isLoopbackAddress } from './loopback.js'
 const TLS_HANDSHAKE = 0x16
 const NOTHING = Buffer.alloc(0)
 /**
- * A refused client has this many ms to read its error. Its input is discarded meanwhile, since closing with unread
+ * A rejected client has this many ms to read its error. Its input is discarded meanwhile, since closing with unread
  * input could lose the error.
  */
 const LINGER_MS = 1000
 
 export interface TlsGateOptions {
   /**
-   * Milliseconds from accepting a connection to the end of its handshake, however steadily its bytes arrive. As long as
-   * for the head of a request.
+   * Milliseconds from accepting a connection to the end of its handshake, however steadily its bytes arrive. Equal to
+   * the timeout for a request's headers.
    */
   readonly handshakeTimeoutMs: number
   /** Milliseconds between two readings of the certificate's files. A change takes effect after two. */
   readonly reloadIntervalMs: number
-  /** Whether a client at this address may do without TLS. */
+  /** Whether a client at this address may connect without TLS. */
   readonly mayBePlain: (address: string) => boolean
 }
 
@@ -50,7 +50,7 @@ export class TlsGate {
   readonly #handshakes: Handshakes
   readonly #watcher: CredentialsWatcher
 
-  /** Follows the files of the credentials until `stop`. */
+  /** Watches the credential files until `stop`. */
   constructor(credentials: Credentials, log: Logger, options = tlsGateOptionsDefault) {
     this.#options = options
     this.#handshakes = new Handshakes(credentials, log)
@@ -92,7 +92,7 @@ export class TlsGate {
       received = NOTHING
       destination.open(passed, unread)
     }
-    // A TLS client speaks at once. A plain one may keep its connection for later, as pools do.
+    // A TLS client sends its handshake at once. A plaintext client may stay silent, as pooled connections do.
     let timer = setTimeout(() => {
       if (socket.destroyed || received.length > 0 || !mayBePlain()) return close()
       stopReading()

@@ -2,8 +2,8 @@ import type { Stream } from '@libp2p/interface'
 import type { Chunks } from './frame-decoder.js'
 
 /**
- * js-libp2p 3's own back-pressure is incomplete (`docs/internals/measured.md`, "Back-pressure on streams"):
- * `stream.onDrain()` stays resolved after its first use, async iteration buffers without limit, and the muxer goes on
+ * js-libp2p 3's own back-pressure is incomplete (`docs/internals/measurements.md`, "Back-pressure on streams"):
+ * `stream.onDrain()` stays resolved after its first use, async iteration buffers without limit, and the muxer continues
  * reading if `pause()` is called during `resume()`. So the transport waits for events (`drain`, `idle`, `message`)
  * instead, and never calls `pause()` or `resume()` while a call to `resume()` is in progress.
  */
@@ -12,14 +12,14 @@ import type { Chunks } from './frame-decoder.js'
  * Maximum bytes passed to the muxer in one send. Together with the muxer's 12-byte header and the authentication tag,
  * they fill exactly one message of the Noise encryption protocol.
  * A higher value would need two Noise messages; lowering it to 16 KiB costs 30–40 % of the throughput
- * (`docs/internals/measured.md`, "Many messages in one send").
+ * (`docs/internals/measurements.md`, "Message batching").
  */
 export const PIECE_BYTES = 65_519 - 12
 /** Number of unsent bytes that a stream may hold before a writer waits. */
 export const UNSENT_BYTES_MAX = 64 * 1024
 /** A reader pauses its stream once it has buffered more than this many bytes. */
 const READ_HIGH_BYTES = 256 * 1024
-/** It also pauses at this many chunks, because even a chunk of one byte takes some 300 bytes of memory. */
+/** A reader also pauses at this many chunks, because even a chunk of one byte takes some 300 bytes of memory. */
 const READ_HIGH_CHUNKS = 256
 /** A reader resumes its paused stream once its buffer has shrunk to this many bytes and chunks. */
 const READ_LOW_BYTES = 64 * 1024

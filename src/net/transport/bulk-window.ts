@@ -25,14 +25,14 @@ const LATE_MS = 1000
  * frame does.
  */
 const MARKED_BYTES = 32 * 1024
-/** The most markers that a peer may have unanswered. A window that is full of the closest markers has 64. */
+/** The maximum number of markers that await their echo. A full window with the densest markers has 64. */
 const MARKERS_MAX = 256
 
 interface Marker {
   readonly sentMs: number
   /** The bytes that were sent between the previous marker and this one. */
   readonly bytes: number
-  /** All bytes that were in flight before it. */
+  /** All bytes that were in flight before this marker. */
   readonly inFlightBytes: number
 }
 
@@ -96,8 +96,8 @@ export class BulkWindow {
 
 /**
  * The `BulkWindow` of one peer, with the stream on which its markers travel: each is one byte, which the peer sends
- * back. A window lasts as long as its stream, and the next bulk data begin a new one. So a peer that refuses the stream
- * still gets data, one first window for each refusal.
+ * back. A window lasts as long as its stream, and the next bulk data begin a new one. So a peer that rejects the stream
+ * still gets data, one initial window for each rejection.
  */
 export class MarkedWindow {
   readonly #openStream: () => Promise<Stream>
@@ -108,7 +108,7 @@ export class MarkedWindow {
 
   /**
    * @param openStream opens a stream whose other end is `echo`
-   * @param onFree is called when a window that was full is no longer
+   * @param onFree is called when a window that was full has space again
    */
   constructor(openStream: () => Promise<Stream>, onFree: () => void) {
     this.#openStream = openStream

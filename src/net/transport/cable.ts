@@ -1,10 +1,10 @@
 import type { MessageStream } from '@libp2p/interface'
 
 /**
- * Lets the fault lab cut a node off from all peers. While it is cut, every byte of every connection is dropped at the
- * socket, in both directions and below the encryption, so handshakes, snapshots and the DHT are lost as well. Neither
- * side is told: both have to find out by their timeouts. Only the opening and closing of a TCP connection still gets
- * through, which is the kernel's work.
+ * Lets the fault lab isolate a node from all peers. While it is isolated, every byte of every connection is dropped at
+ * the socket, in both directions and below the encryption, so handshakes, snapshots and the DHT are lost as well.
+ * Neither side is told: both have to find out by their timeouts. Only the opening and closing of a TCP connection still
+ * gets through, which is the kernel's work.
  */
 export class Cable {
   readonly #connections = new Set<MessageStream>()
@@ -28,7 +28,10 @@ export class Cable {
     )
   }
 
-  /** When the cut ends, its connections are reset: an encrypted stream cannot go on after a gap. */
+  /**
+   * Starts or ends the isolation. Ending it resets the connections, because an encrypted stream cannot continue after a
+   * gap.
+   */
   setCut(isCut: boolean): void {
     if (isCut === this.#isCut) return
     this.#isCut = isCut

@@ -14,7 +14,7 @@ import type { Priority } from './write-scheduler.js'
 /** The protocol and limits of one channel. */
 export interface ChannelRules extends ChannelLimit {
   readonly protocol: string
-  /** Its priority on a busy connection. */
+  /** The channel's priority on a busy connection. */
   readonly priority: Priority
 }
 
@@ -48,6 +48,9 @@ export const DHT_PROTOCOL = '/gokeydb/kad/1.0.0'
 /** Each byte on a stream of this protocol is sent back. It confirms the arrival of bulk data (`BulkWindow`). */
 export const ECHO_PROTOCOL = '/gokeydb/echo/1.0.0'
 
-/** Circuit relay v2: a node asks a relay on a `hop` stream, and the relay calls the destination on a `stop` stream. */
+/**
+ * Circuit relay v2: a node sends its request to a relay on a `hop` stream, and the relay calls the destination on a
+ * `stop` stream.
+ */
 export const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
 export const STOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/stop'

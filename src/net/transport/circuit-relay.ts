@@ -38,7 +38,8 @@ export class CircuitRelay {
   readonly #client: Transport
   /**
    * The stream of a request, by the objects that name its two peers. The package shows neither which two streams it
-   * joins, nor slows one down for the other; but it passes these objects on to the gater and to `getConnections`.
+   * pipes together, nor slows one down for the other; but it passes these objects on to the gater and to
+   * `getConnections`.
    */
   readonly #requests = new WeakMap<PeerId, Stream>()
 
@@ -99,8 +100,8 @@ export class CircuitRelay {
   }
 
   /**
-   * Makes or renews a reservation. The package's listener is not used for it: it gives up a relay for good after some
-   * failures, and times renewals by comparing the wall clocks of two machines.
+   * Makes or renews a reservation. The package's listener is not used for it: it abandons a relay permanently after
+   * some failures, and times renewals by comparing the wall clocks of two machines.
    * @throws {Error} if the relay does not grant it
    */
   async reserve(relay: Connection, signal: AbortSignal): Promise<void> {
@@ -125,7 +126,7 @@ export class CircuitRelay {
       if (stream.protocol === HOP_PROTOCOL || stream.protocol === STOP_PROTOCOL) stream.abort(new Error('not a member'))
   }
 
-  /** Resets the streams of others before the package reads a byte of them. */
+  /** Wraps a handler so that streams of non-members are reset before the relay package reads from them. */
   #forMembers(handler: StreamHandler): StreamHandler {
     return async (stream, connection) => {
       if (!connection.direct || this.#isOutsider(connection.remotePeer)) return stream.abort(new Error('not a member'))
@@ -157,7 +158,7 @@ export class CircuitRelay {
     return this.#memberConnection(peer.toString()) === undefined
   }
 
-  /** Leaves the connections that were made with the reservation as they are. */
+  /** Removes a peer's reservation. Connections that were made with it stay open. */
   #endReservation(peer: PeerId): void {
     this.#server.reservations.get(peer)?.signal.clear()
     this.#server.reservations.delete(peer)
@@ -179,12 +180,12 @@ export class CircuitRelay {
 }
 
 /**
- * Stops reading `from` while `to` takes no more. The package would queue all that arrives; now it holds no more than
- * two windows of the muxer.
+ * Applies back-pressure: pauses `from` while `to` is full. The package would queue all that arrives; now it holds no
+ * more than two windows of the muxer.
  */
 function keepPace(from: Stream, to: Stream): void {
   from.addEventListener('message', () => {
-    // a stream closes without an error when its connection does, and the package would go on queueing for it
+    // a stream closes without an error when its connection does, and the package would keep queueing for it
     if (to.writeStatus !== 'writable') from.abort(new Error('the other end of the circuit has closed'))
     else if (to.writableNeedsDrain && from.readStatus === 'readable') from.pause()
   })

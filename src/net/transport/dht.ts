@@ -4,8 +4,8 @@ import type * as Packages from './libp2p-packages.js'
 
 /**
  * Lengthens the interval of a periodic search by up to a half, at random. Nodes that were started together would
- * otherwise all query each other at the same moment, and clients would wait for that (`docs/internals/measured.md`,
- * "An hour of sets").
+ * otherwise all query each other at the same moment, and clients would wait for that (`docs/internals/measurements.md`,
+ * "Endurance runs").
  */
 export const withJitter = (intervalMs: number): number => intervalMs * (1 + Math.random() / 2)
 

@@ -10,7 +10,7 @@ import type { TransportLimits } from './options.js'
 
 /** A dial in progress. */
 interface PendingDial {
-  /** The peer that must answer, or undefined if any peer may answer. */
+  /** The peer id that the dial must reach, or undefined if any peer is acceptable. */
   readonly expectedPeer: string | undefined
   /** The addresses that are dialled, without `/p2p/…`. */
   readonly addresses: ReadonlySet<string>
@@ -45,7 +45,7 @@ export class Dialer {
   }
 
   /**
-   * Connects to a peer at the first address that answers. If a dial to one of these addresses is already in progress
+   * Connects to a peer at the first address that responds. If a dial to one of these addresses is already in progress
    * and may lead to the same peer, this call waits for that dial. If it did not wait, libp2p would open a second
    * connection, and might then close the first one although it still has unsent frames.
    * @throws {DialError}

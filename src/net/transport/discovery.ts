@@ -26,7 +26,7 @@ export interface DiscoveryHost {
  * peers are remembered.
  */
 const LOOKUPS_REMEMBERED_MAX = 1024
-/** Maximum number of answers for one `findAddresses`. More would only come from faulty or malicious peers. */
+/** Maximum number of responses for one `findAddresses`. More would only come from faulty or malicious peers. */
 const ANSWERS_MAX = 8
 
 /**
@@ -122,7 +122,7 @@ export class Discovery {
     }
   }
 
-  /** Asks only other nodes, because our own peer store would return the peer's old address. */
+  /** Queries only other nodes, because our own peer store would return the peer's old address. */
   async #findAddresses(peer: PeerId): Promise<void> {
     const { node, limits } = this.#host
     const found = new Set<string>()
@@ -136,9 +136,9 @@ export class Discovery {
         if (++answers >= ANSWERS_MAX) break
       }
     } catch (error) {
-      if (answers === 0) throw error // after at least one answer, the lookup only ended early
+      if (answers === 0) throw error // after at least one response, the lookup only ended early
     }
-    // new addresses come first, because a peer is only looked up when it does not answer at the known ones
+    // new addresses come first, because a peer is only looked up when it is unreachable at the known ones
     const stored = new Set((await this.#host.storedAddresses(peer)).map(String))
     const addresses = addressesOfPeer(peer, [...found], limits.addressesPerPeerMax)
     this.#report(peer, [

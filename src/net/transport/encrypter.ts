@@ -11,7 +11,7 @@ export interface Prologues {
   /** Used for every inbound connection. Outbound connections try it before `fallback`. */
   readonly own: Uint8Array
   /**
-   * Used for outbound connections to addresses at which `own` was refused. Undefined unless the secret is being
+   * Used for outbound connections to addresses at which `own` was rejected. Undefined unless the secret is being
    * changed.
    */
   readonly fallback: Uint8Array | undefined

@@ -14,8 +14,8 @@ export type Chunks = Uint8Array | Iterable<Uint8Array>
 type OnFrame = (payload: Uint8Array, isView: boolean) => void
 
 /**
- * A copy in memory of its own. One from Node's pool would keep 8 KiB alive for as long as it is used, for example by a
- * log entry.
+ * Copies bytes into an unpooled buffer. A buffer from Node's pool would keep 8 KiB alive for as long as it is used, for
+ * example by a log entry.
  */
 export function copyOf(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length)
@@ -35,7 +35,7 @@ export class FrameTooLongError extends Error {
 /**
  * Splits a stream into frames: a big-endian u32 length, then that many bytes. A frame within one chunk is passed on
  * without copying. A frame that spans chunks is copied to a buffer, or skipped if it is longer than
- * `UNTRUSTED_FRAME_SIZE_BYTES_MAX` and the `allows` callback refuses it.
+ * `UNTRUSTED_FRAME_SIZE_BYTES_MAX` and the `allows` callback rejects it.
  */
 export class FrameDecoder {
   readonly #frameBytesMax: number

@@ -9,7 +9,7 @@ const COMPACT_AT = 1024
 
 /**
  * A queue of frames waiting to be sent on one stream. It tracks how much of the first frame was already sent. `take`
- * returns many frames at once, or a piece of a long one, so that no frame fills the stream multiplexer's buffer. It
+ * returns many frames at once, or a chunk of a long one, so that no frame fills the stream multiplexer's buffer. It
  * copies nothing.
  */
 export class FrameQueue {
@@ -64,7 +64,7 @@ export class FrameQueue {
     return count
   }
 
-  /** Removes all frames, and returns them whole. */
+  /** Removes and returns all frames in full, even a partly sent one. */
   takeFrames(): Bytes[] {
     const frames = this.#frames.filter((frame) => frame !== undefined)
     this.clear()
@@ -78,8 +78,8 @@ export class FrameQueue {
   }
 
   /**
-   * Returns the next bytes to send: whole frames if they fit, otherwise a piece of the first frame. The result has at
-   * most `bytesMax` bytes, and `bytesMax` must be greater than 4.
+   * Returns the next bytes to send: complete frames if they fit, otherwise a chunk of the first frame. The result has
+   * at most `bytesMax` bytes, and `bytesMax` must be greater than 4.
    */
   take(bytesMax: number): ByteParts {
     const size = this.#measure(bytesMax)

@@ -35,12 +35,12 @@ export class HandshakeGuard implements ConnectionProtector {
 }
 
 /**
- * Passes on a few short lines of multistream-select, and after that only whole noise messages. Anything else resets the
- * connection. So libp2p never has to parse a long length prefix, which it does without yielding to the event loop, and
- * never keeps a message in thousands of small buffers.
+ * Passes on a few short lines of multistream-select, and after that only complete noise messages. Anything else resets
+ * the connection. So libp2p never has to parse a long length prefix, which it does without yielding to the event loop,
+ * and never keeps a message in thousands of small buffers.
  */
 class GuardedConnection extends WrappedConnection {
-  /** The encrypter chooses the fallback secret by it. */
+  /** The encrypter uses this address to decide whether to try the fallback secret. */
   readonly remoteAddr: unknown
   readonly #cable: Cable | undefined
   #lines = 0
@@ -61,8 +61,9 @@ class GuardedConnection extends WrappedConnection {
   }
 
   /**
-   * Joins the list, because @libp2p/tcp makes a system call for each buffer, and noise uses three for a message. Bytes
-   * for a connection that is closing are dropped: an error would reset it, and earlier bytes might be lost.
+   * Concatenates the buffers, because @libp2p/tcp makes a system call for each buffer, and noise uses three for a
+   * message. Bytes for a connection that is closing are dropped: an error would reset it, and earlier bytes might be
+   * lost.
    */
   override send(data: Parameters<MessageStream['send']>[0]): boolean {
     if (this.#cable?.isCut === true || this.inner.status === 'closing') return true
@@ -115,7 +116,7 @@ class GuardedConnection extends WrappedConnection {
     return 1 + first
   }
 
-  /** Where the whole noise messages from `start` on end. They are passed on together, which costs less. */
+  /** Returns the end of the complete noise messages that begin at `start`. Passing them on together is cheaper. */
   #endOfWhole(chunk: Uint8Array, start: number): number {
     let end = start
     while (this.#isNoiseAgreed && end + LENGTH_BYTES <= chunk.length) {

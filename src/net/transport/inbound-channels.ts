@@ -98,7 +98,7 @@ export class InboundChannels {
       release()
       if (this.#streams.get(channel) === stream) this.#streams.delete(channel)
     })
-    // an error thrown by a listener would be an uncaught exception (docs/internals/measured.md,
+    // an error thrown by a listener would be an uncaught exception (docs/internals/measurements.md,
     // "A listener that throws")
     stream.addEventListener('message', ({ data }) => {
       try {

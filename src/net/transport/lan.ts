@@ -16,21 +16,23 @@ import { derivePrologue } from './secret.js'
 
 const GROUP = '224.0.0.251'
 const PORT = 5353
-/** How long answers are awaited after a question, in ms. */
+/** How long to wait for mDNS responses after a query, in ms. */
 const ANSWER_MS = 400
-/** Multicast is lost easily, and a node may found a cluster after its first search. So that one asks several times. */
+/**
+ * The number of queries in the first search. Multicast is lossy, and a node may bootstrap a cluster after that search.
+ */
 const FIRST_QUESTION_COUNT = 3
 /**
- * Every node answers each question, and all hear that. So a node does not ask if it has heard an answer within this
- * many ms, and the traffic grows with the number of nodes instead of its square.
+ * A node sends no query within this many ms of receiving a response. Every node multicasts a response to each query, so
+ * this keeps traffic linear in the number of nodes instead of quadratic.
  */
 const QUIET_MS = 3000
-/** A node is listed for this many ms after its last answer. Members ask every 10 s, so one answer may be lost. */
+/** A node is listed for this many ms after its last response. Members query every 10 s, so one response may be lost. */
 const LISTED_MS = 25_000
 /** The most peers that are remembered, and the most addresses of each. */
 const PEERS_MAX = 256
 const PEER_ADDRESSES_MAX = 4
-/** The longest interval of a timer. The package asks when it starts, and must not go on by itself. */
+/** The longest timer interval. It disables the mDNS package's periodic queries, leaving only the query at its start. */
 const NEVER_MS = 2 ** 31 - 1
 
 const isDirect = (address: string): boolean => /^\/ip[46]\/(?!fe80:)[^/]+\/tcp\/\d+$/.test(address)
@@ -39,8 +41,8 @@ const nothing = (): void => {}
 const silent = { forComponent: () => Object.assign(() => {}, { error: nothing, trace: nothing }) }
 
 /**
- * The name under which nodes with one secret ask for each other. It has 24 bits of the secret's scrypt, so testing a
- * guess costs as much as against the handshake. If two secrets collide, the handshake refuses.
+ * The mDNS service name of the nodes that share a secret. It has 24 bits of the secret's scrypt, so testing a guess
+ * costs as much as against the handshake. If two secrets collide, the handshake fails.
  * @param machine keeps nodes that only listen at loopback from being found by other machines
  */
 export function serviceTag(prologue: Uint8Array, machine = ''): string {
@@ -49,14 +51,14 @@ export function serviceTag(prologue: Uint8Array, machine = ''): string {
 }
 
 /**
- * The address of this machine from which mDNS is sent, or why it cannot be. The package keeps its errors to itself, so
- * this tries its port and route with a socket that sends nothing.
+ * The address of this machine from which mDNS is sent, or why it cannot be. The package swallows its errors, so this
+ * tries its port and route with a socket that sends nothing.
  */
 export async function lanRoute(): Promise<{ readonly from: string } | { readonly error: string }> {
   const socket = createSocket({ type: 'udp4', reuseAddr: true })
   try {
     await once(socket.bind(PORT), 'listening')
-    // Without a card, the package sends through loopback, which needs no route.
+    // Without a network interface, the package sends through loopback, which needs no route.
     const cards = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
     if (cards.every(({ internal, family }) => internal || family !== 'IPv4')) return { from: '127.0.0.1' }
     socket.connect(PORT, GROUP)
@@ -74,20 +76,23 @@ export async function lanRoute(): Promise<{ readonly from: string } | { readonly
   }
 }
 
-/** Finds the nodes of the local network that have this node's secret or its fallback, and answers their questions. */
+/**
+ * Uses mDNS to find the nodes on the local network that have this node's secret or its fallback, and responds to their
+ * queries.
+ */
 export class Lan {
   readonly #secrets: readonly string[]
   #prologues: Uint8Array[] | undefined
   readonly #ownAddresses: () => readonly Multiaddr[]
   readonly #self: PeerId | undefined
-  /** By peer id, the one that was heard last at the end. */
+  /** The discovered peers by id, the most recently seen last. */
   readonly #heard = new Map<string, { readonly multiaddrs: readonly Multiaddr[]; readonly atMs: number }>()
   #heardMs = -Infinity
   #services: Startable[] = []
   #search: Promise<Resolution> | undefined
   #isStopped = false
 
-  /** @param self undefined for somebody who only asks */
+  /** @param self undefined for a caller that only queries */
   constructor(
     { secret, fallback }: Pick<TransportOptions, 'secret' | 'fallback'>,
     ownAddresses: () => readonly Multiaddr[],
@@ -98,7 +103,10 @@ export class Lan {
     this.#self = self
   }
 
-  /** The nodes that have answered lately. Never rejects. From the first call on, this node answers others. */
+  /**
+   * Returns the nodes that have responded recently. Never rejects. From the first call on, this node responds to
+   * queries too.
+   */
   search(): Promise<Resolution> {
     this.#search ??= this.#run()
       .catch((error: unknown) => ({ multiaddrs: [], error: `mDNS failed: ${messageOf(error)}` }))
@@ -130,7 +138,10 @@ export class Lan {
     }
   }
 
-  /** The package can only be made to ask by starting it. A new socket also notices cards that have come up since. */
+  /**
+   * Sends a query by restarting the mDNS package, which offers no other way. The new socket also picks up new network
+   * interfaces.
+   */
   async #ask(): Promise<void> {
     const { mdns } = await import('@libp2p/mdns')
     this.#prologues ??= await Promise.all(this.#secrets.map(derivePrologue))
@@ -138,11 +149,11 @@ export class Lan {
     if (this.#isStopped) return
     const self = this.#self
     const told = (): Multiaddr[] => addressesToTell(this.#ownAddresses()).filter(isDirect)
-    // A node without a port only dials, and can reach both kinds.
+    // A node without a port only dials, so it looks for both network-wide and loopback-only nodes.
     const machines = told().length === 0 ? ['', hostname()] : [told().every(isLoopbackMultiaddr) ? hostname() : '']
     const getAddresses = (): unknown[] =>
       self === undefined ? [] : told().map((each) => multiaddr(withPeer(each, self)))
-    // The package uses no more of libp2p than this.
+    // The mDNS package needs only these libp2p components.
     const components = { addressManager: { getAddresses }, logger: silent } as unknown as MulticastDNSComponents
     const tags = this.#prologues.flatMap((prologue) => machines.map((machine) => serviceTag(prologue, machine)))
     this.#services = tags.map((tag) => {

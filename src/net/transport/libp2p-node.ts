@@ -27,15 +27,15 @@ export interface NodeOptions {
   readonly prologues: Prologues
   readonly limits: TransportLimits
   readonly cable?: Cable | undefined
-  /** Returns the addresses that identify and the DHT tell. */
+  /** Returns the addresses that identify and the DHT announce. */
   readonly announceFilter: () => Libp2pMultiaddr[]
-  /** Asked before each dial, also those of the DHT. */
+  /** Called before each dial, including those of the DHT. Returns false to block it. */
   readonly mayDial?: (address: Libp2pMultiaddr) => boolean
   /** Decides whom this node serves as a relay. Default: nobody */
   readonly memberConnection?: MemberConnection
 }
 
-/** libp2p passes them to `net.connect`. */
+/** libp2p passes these options to `net.connect`. */
 const DIAL_OPTIONS = { noDelay: true, lookup: sharedLookup }
 const CLOSE_TIMEOUT_MS = 500
 /**
@@ -47,7 +47,7 @@ const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
 /**
  * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The
  * options are rebuilt for each call, because `createLibp2p` changes the object that it gets
- * (`docs/internals/measured.md`, "Options that libp2p changes").
+ * (`docs/internals/measurements.md`, "Options that libp2p changes").
  */
 export async function createNode(options: NodeOptions): Promise<Node> {
   const { limits, prologues, memberConnection = () => undefined } = options

@@ -18,7 +18,7 @@ import type { Header } from './yamux-frames.js'
 export const STREAMS_MAX = 128
 /**
  * A stream's read buffer must be larger than its window, or a paused stream would be reset
- * (`docs/internals/measured.md`, "A paused reader").
+ * (`docs/internals/measurements.md`, "A paused reader").
  */
 export const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES_MAX
 /** This is larger than any of our queues. Our writers wait for `drain`, so only a bug lets them reach it. */
@@ -29,7 +29,7 @@ export const JOINED_BYTES_MAX = 192 * 1024
 const COPIED_BYTES_MAX = 32 * 1024
 /**
  * A connection is reset if this many frames are sent while it is full. The data of streams wait, but each ping and each
- * request to open a stream is answered at once, also to a peer that never reads.
+ * request to open a stream gets a response at once, also to a peer that never reads.
  */
 export const FRAMES_WHILE_FULL_MAX = 4096
 /**
@@ -44,7 +44,7 @@ const UNUSED_STREAMS_MS = 30_000
  * although no stream can be opened.
  */
 const GOODBYE_MS = 500
-/** A piece is copied if it would keep more memory alive than twice its size plus this many bytes. */
+/** A chunk is copied if it would keep more memory alive than twice its size plus this many bytes. */
 const SLACK_BYTES = 256
 
 /** The stream muxer for libp2p's options: libp2p's own yamux, on a connection that is wrapped in `MuxedConnection`. */
@@ -67,16 +67,16 @@ export function muxer({ yamux }: Pick<typeof Packages, 'yamux'>): () => StreamMu
 }
 
 /**
- * The encrypted connection as yamux sees it. Outgoing frames of one microtask are joined, so that they share a noise
- * message and a system call. Incoming data frames are passed on in the pieces in which they arrive, each as a frame of
- * its own: so yamux never buffers one, and each piece can be counted against the limits of its stream first.
+ * The encrypted connection as yamux sees it. Outgoing frames of one microtask are coalesced, so that they share a noise
+ * message and a system call. Incoming data frames are passed on in the chunks in which they arrive, each as a frame of
+ * its own: so yamux never buffers one, and each chunk can be counted against the limits of its stream first.
  */
 class MuxedConnection extends WrappedConnection {
   readonly muxer: StreamMuxer
   readonly #updates = new WindowUpdates()
   #isFlushRequested = false
   #framesWhileFull = 0
-  /** By stream id. */
+  /** The receive limit of each stream, by stream id. */
   readonly #allowances = new Map<number, StreamAllowance>()
   /** The streams that the peer has opened since `#countedSinceMs`, except for those that it has used and closed. */
   #unusedStreams = 0
@@ -108,7 +108,7 @@ class MuxedConnection extends WrappedConnection {
     })
   }
 
-  /** Takes one whole frame from yamux. Never throws, because yamux also sends from callbacks that catch nothing. */
+  /** Takes one complete frame from yamux. Never throws, because yamux also sends from callbacks that catch nothing. */
   override send(frame: Parameters<MessageStream['send']>[0]): boolean {
     if (this.writeStatus !== 'writable') return true
     const header = frame.byteLength === HEADER_BYTES ? decodeHeader(frame.subarray()) : undefined

@@ -8,9 +8,11 @@ import type { Resolution } from '../../ports/index.js'
 import { parseMultiaddr, peerOfMultiaddr, toMultiaddr } from './addresses.js'
 import { messageOf } from './errors.js'
 
-/** How many names one `/dnsaddr` may lead to, itself included. A name is asked for once, so loops end by themselves. */
+/**
+ * How many names one `/dnsaddr` may lead to, itself included. A name is queried only once, so loops end by themselves.
+ */
 const NAMES_MAX = 32
-/** A query for TXT records is sent twice. The first answer is awaited for this many ms, the second twice as long. */
+/** A query for TXT records is sent twice. The first response is awaited for this many ms, the second twice as long. */
 const TXT_QUERY = { timeout: 2000, tries: 2 }
 const RECORD_PREFIX = 'dnsaddr='
 const FAMILIES: Readonly<Record<string, number>> = { dns: 0, dns4: 4, dns6: 6 }
@@ -19,9 +21,9 @@ const FAMILIES: Readonly<Record<string, number>> = { dns: 0, dns4: 4, dns6: 6 }
 const lookups = new Map<string, Promise<LookupAddress[]>>()
 
 /**
- * Asks the system's resolver, which knows /etc/hosts and search domains. A lookup cannot be cancelled, and a dead name
- * server makes it hold a thread for many seconds. So all callers share one lookup of a name. libuv gives lookups at
- * most half of its threads, and the disk keeps the others.
+ * Queries the system's resolver, which knows /etc/hosts and search domains. A lookup cannot be cancelled, and a dead
+ * name server makes it hold a thread for many seconds. So all callers share one lookup of a name. libuv gives lookups
+ * at most half of its threads, and the disk keeps the others.
  */
 function lookUp(name: string, family: number): Promise<LookupAddress[]> {
   const key = `${name} ${family}`
@@ -64,7 +66,7 @@ export async function resolvedHost(address: Libp2pMultiaddr): Promise<string | u
     .join()
 }
 
-/** The two questions to DNS. Both reject with Node's error codes. */
+/** The two DNS queries that name resolution needs. Both reject with Node's error codes. */
 export interface NameService {
   addresses(name: string, family: number): Promise<readonly LookupAddress[]>
   texts(name: string): Promise<readonly string[][]>

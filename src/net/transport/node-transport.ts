@@ -343,7 +343,8 @@ export class NodeTransport implements Libp2pTransport {
   }
 
   /**
-   * The connected peer that answered at this address, unless the address's host name now resolves to another machine.
+   * The connected peer that was reached at this address, unless the address's host name now resolves to another
+   * machine.
    */
   async #connectedPeerAt(address: Libp2pMultiaddr): Promise<string | undefined> {
     const earlier = this.#peerByAddress.get(bareText(address))

@@ -1,6 +1,6 @@
 /**
  * A queue to a peer that is not a member may always hold this many bytes. That is enough for handshakes, probes and
- * small answers.
+ * small responses.
  */
 const OWN_BYTES = 64 * 1024
 /** All longer queues to such peers may hold this many bytes together. Every frame that these peers need fits. */
@@ -12,7 +12,7 @@ interface Queue {
 
 /**
  * Limits the frames that wait to be sent to peers that are not members. Without a secret, anyone can claim to belong to
- * the cluster, ask for large values or maps, and never read the answers.
+ * the cluster, request large values or maps, and never read the responses.
  */
 export class NonMemberQueues {
   /**

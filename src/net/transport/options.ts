@@ -17,7 +17,7 @@ export interface TransportOptions {
   /** `cluster.secret`: only nodes with the same secret can complete the handshake. If undefined, any node can. */
   readonly secret: string | undefined
   /**
-   * While the secret is being changed: the secret to dial with if a peer refuses `secret`. If `fallback.secret` is
+   * While the secret is being changed: the secret to dial with if a peer rejects `secret`. If `fallback.secret` is
    * undefined, that second dial uses no secret.
    */
   readonly fallback?: { readonly secret: string | undefined } | undefined
@@ -31,7 +31,7 @@ export interface TransportOptions {
    * By default they never wait.
    */
   readonly isDiskBehind?: () => boolean
-  /** Set if the fault lab may cut this node off. */
+  /** Set if the fault lab may isolate this node. */
   readonly cable?: Cable | undefined
   /** Overrides of `transportLimits`. */
   readonly limits?: Partial<TransportLimits>
@@ -40,15 +40,15 @@ export interface TransportOptions {
 /** The transport's limits. */
 export interface TransportLimits {
   /**
-   * Maximum number of connections; further inbound ones are refused. In a full mesh of 200 nodes, each node needs 199.
+   * Maximum number of connections; further inbound ones are rejected. In a full mesh of 200 nodes, each node needs 199.
    * In larger clusters, where a node only watches a few neighbours, each node needs about 25, and more for replication.
    * When a cluster is first formed, all N nodes in its configuration file join through the same seed node and connect
    * to each other. For a minute, each node then has N - 1 connections, or twice as many if all nodes dial each other at
-   * the same time. Each connection costs 36–56 KB (`docs/internals/measured.md`, "What a connection costs").
+   * the same time. Each connection costs 36–56 KB (`docs/internals/measurements.md`, "Connection cost").
    */
   readonly connectionsMax: number
   /**
-   * Maximum number of inbound connections per second from one host. libp2p's default of 5 would refuse nodes that start
+   * Maximum number of inbound connections per second from one host. libp2p's default of 5 would reject nodes that start
    * together on one machine.
    */
   readonly inboundPerSecondMax: number
@@ -82,11 +82,11 @@ export interface TransportLimits {
    */
   readonly backoffMsMax: number
   /**
-   * The lifetime of a reservation, in ms. It only frees the relay of those that are no longer renewed. All nodes must
-   * have the same, because a node times its renewals by its own.
+   * The lifetime of a relay reservation, in ms. Expiry only frees reservations that are no longer renewed. All nodes
+   * must use the same value, because each times its renewals by its own setting.
    */
   readonly reservationMs: number
-  /** How often missing and due reservations are asked for, in ms. */
+  /** How often missing and due reservations are requested, in ms. */
   readonly relayCheckMs: number
   /** Every this many ms, one of the relayed peers is dialled directly. */
   readonly directRetryMs: number

@@ -119,8 +119,8 @@ export class OutboundChannel implements Writer {
   }
 
   /**
-   * Closes the stream if it belongs to this connection. Whole frames in it are still sent, and `open` goes on after
-   * them.
+   * Closes the stream if it belongs to this connection. Complete frames in it are still sent, and `open` continues
+   * after them.
    * @returns undefined if there is no such stream
    */
   leave(connection: Connection): Promise<void> | undefined {
@@ -160,7 +160,7 @@ export class OutboundChannel implements Writer {
       this.#host.writeScheduler.request()
     })
     stream.addEventListener('idle', () => {
-      // it follows nearly every send
+      // this event follows nearly every send
       if (this.#queue.count > 0) this.#host.writeScheduler.request()
     })
     stream.addEventListener('close', () => {

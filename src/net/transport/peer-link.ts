@@ -50,7 +50,9 @@ export interface LinkHost {
 const STABLE_AFTER_MS = 1000
 /** When channels leave a relayed connection, they pause for at most this many ms until their last frames are read. */
 const MOVE_MS = 1000
-/** How many times `MOVE_MS` that connection then stays open for snapshots, and for the peer's channels to follow. */
+/**
+ * How many times `MOVE_MS` the relayed connection then stays open for snapshots, and for the peer's channels to follow.
+ */
 const MOVE_CHECKS_MAX = 600
 
 /**
@@ -89,7 +91,9 @@ export class PeerLink implements ChannelHost {
   #wasRelayed = false
   /** The relayed connections that are being replaced by a direct one. */
   readonly #leaving = new Set<Connection>()
-  /** Settles when the peer has read the streams that were left. New streams wait for it, or frames would overtake. */
+  /**
+   * Settles once the peer has drained the old relayed streams. New streams wait for it, so that frames stay in order.
+   */
   #moved: Promise<void> | undefined
   #dialing = false
   #redialTimer: NodeJS.Timeout | undefined
@@ -200,7 +204,7 @@ export class PeerLink implements ChannelHost {
    * Finds out to which process a second connection of the peer leads. Usually it is the same process, because both
    * sides dialled at the same time. It may also be a new process, if the previous one died unnoticed. If there are two
    * processes and both are alive, one of them runs on a copy of the other's disk. In that case, the process that is
-   * already connected stays, and the other one is refused.
+   * already connected stays, and the other one is rejected.
    */
   async #identify(connection: Connection): Promise<void> {
     const { processes, deliver } = this.#host
@@ -259,7 +263,7 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Removes an older connection if it no longer answers. The peer might have dialled again because that connection is
+   * Removes an older connection if it no longer responds. The peer might have dialled again because that connection is
    * broken, for example after a firewall dropped it.
    */
   async #dropIfSilent(connection: Connection): Promise<void> {
@@ -329,7 +333,7 @@ export class PeerLink implements ChannelHost {
       signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs)
     })
     // a peer at its stream limit just resets the new stream, and `newStream` does not throw
-    // (docs/internals/measured.md, "Streams beyond a limit")
+    // (docs/internals/measurements.md, "Streams beyond a limit")
     if (stream.status !== 'open') throw new Error('the other side takes no more streams of this kind')
     return stream
   }
@@ -402,11 +406,11 @@ export class PeerLink implements ChannelHost {
       if (!this.connected) throw new Error('the connection closed at once')
     } catch (error) {
       const { reason, refused } = dialFailureOf(error)
-      // The address of a hidden peer may be that of another machine in this node's network, whose refusal means
-      // nothing.
+      // A relayed peer's address may belong to another machine in this node's network, so "connection refused" does not
+      // prove that the peer is down.
       const isDown = refused && !this.#wasRelayed
       const relayed = relays.dial(this)
-      if (!isDown) await relayed // a failover waits for the news of a refusal
+      if (!isDown) await relayed // "connection refused" is reported at once, because failover waits for it
       this.#dialFailed({ reason, refused: isDown })
     } finally {
       this.#dialing = false

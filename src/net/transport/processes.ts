@@ -8,11 +8,11 @@ import type { TransportLimits } from './options.js'
 import { answersWithin, awaitPeersRead, closeConnection } from './stop-node.js'
 
 /**
- * How long, in ms, the process on an older connection has to answer a ping. Without an answer, the newer connection
- * replaces the older one.
+ * How long, in ms, the process on an older connection has to respond to a ping. Without a response, the newer
+ * connection replaces the older one.
  */
 const INCUMBENT_ANSWER_MS = 1500
-/** How long, in ms, a refused process has to read the reason before its connection is closed. */
+/** How long, in ms, a rejected process has to read the reason before its connection is closed. */
 const REFUSAL_READ_MS = 500
 
 /**
@@ -64,12 +64,12 @@ export class Processes {
     if (agent === this.#identities.get(incumbent)?.agent) return 'same'
     const isAlive = await this.answers(incumbent)
     if (!isAlive) return 'successor'
-    // Identify runs only once per connection, so wait for it: a busy process can answer late.
+    // Identify runs only once per connection, so wait for it: a busy process can respond late.
     const known = await this.#agentOf(incumbent)
     return known === undefined ? 'silent' : agent === known ? 'same' : 'rival'
   }
 
-  /** Whether the process at the other end of a connection still answers. */
+  /** Whether the process at the other end of a connection still responds to a ping. */
   async answers(connection: Connection): Promise<boolean> {
     return await answersWithin(connection, INCUMBENT_ANSWER_MS)
   }
@@ -80,7 +80,7 @@ export class Processes {
   }
 
   /**
-   * Refuses a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the
+   * Rejects a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the
    * connection without further use.
    */
   async refuse(connection: Connection, frame: Uint8Array): Promise<void> {
@@ -95,7 +95,7 @@ export class Processes {
       stream.send(piece)
       await awaitPeersRead([connection], REFUSAL_READ_MS)
     } catch {
-      // the process has exited, or will connect again and be refused then
+      // the process has exited, or will connect again and be rejected then
     }
     await closeConnection(connection)
   }

@@ -19,22 +19,22 @@ function endpointOf(address: Libp2pMultiaddr): { readonly host: string; readonly
 /**
  * Finds out which of a machine's addresses can be reached from here. A machine in several networks announces all its
  * addresses, but other machines cannot reach most of them. Trying them one after the other would take seconds for each.
- * So all addresses are tried in parallel, and each one that answers is returned at once.
+ * So all addresses are tried in parallel, and each one that accepts a connection is returned at once.
  */
 export class ReachableAddresses {
   readonly #sockets = new Set<Socket>()
   readonly #found: Libp2pMultiaddr[] = []
   readonly #onReachable: () => void
   #wake: () => void = () => {}
-  /** The errors of addresses that did not answer. */
+  /** The errors of the unreachable addresses. */
   readonly errors: Error[] = []
 
-  /** @param onReachable called for each address that answers */
+  /** @param onReachable called for each reachable address */
   constructor(addresses: readonly Libp2pMultiaddr[], onReachable: () => void) {
     this.#onReachable = onReachable
     for (const address of addresses) {
       const endpoint = endpointOf(address)
-      // A plain TCP connection cannot test it, so `next` returns it untested.
+      // A plain TCP connection cannot test this address, so `next` returns it untested.
       if (endpoint === undefined) this.#found.push(address)
       else this.#tryAddress(address, endpoint)
     }
@@ -57,7 +57,7 @@ export class ReachableAddresses {
     })
   }
 
-  /** Waits for the next address that answers. Resolves to undefined once no address is left, or after `end`. */
+  /** Waits for the next reachable address. Resolves to undefined once no address is left, or after `end`. */
   async next(): Promise<Libp2pMultiaddr | undefined> {
     while (this.#found.length === 0 && this.#sockets.size > 0)
       await new Promise<void>((resolve) => {

@@ -8,7 +8,7 @@ import { within } from './stop-node.js'
 
 /** A reservation is renewed this often within its lifetime, so that a late or failed renewal does no harm. */
 const RENEWALS = 3
-/** How long, in ms, a dial waits for the relays. They go on trying, but must not hold up the next direct dial. */
+/** How long, in ms, a dial waits for the relays. They keep trying, but must not hold up the next direct dial. */
 const PATIENCE_MS = 1000
 
 /** What this class needs of `PeerLinks`. */
@@ -18,13 +18,18 @@ interface Links extends Pick<LinkHost, 'limits' | 'log' | 'dialer'> {
 }
 
 interface Reservation {
-  /** The connection on which it was granted. After another one has opened, the relay may be a new process. */
+  /**
+   * The connection on which the reservation was granted. After another one has opened, the relay may be a new process.
+   */
   connection: Connection | undefined
   renewAtMs: number
   isPending: boolean
 }
 
-/** This node's use of relays: its reservations, dials through relays, and the search for direct ways. */
+/**
+ * This node's use of relays: its reservations, dials through relays, and attempts to replace relayed connections with
+ * direct ones.
+ */
 export class Relays {
   readonly #links: Links
   readonly #circuits: CircuitRelay
@@ -61,7 +66,7 @@ export class Relays {
     this.reserve()
   }
 
-  /** Asks for the reservations that are missing or due. */
+  /** Requests the reservations that are missing or due. */
   reserve(): void {
     for (const [relay, reservation] of this.#reservations) {
       const connection = this.#links.get(relay)?.memberConnection
@@ -84,7 +89,7 @@ export class Relays {
     Object.assign(reservation, { renewAtMs: performance.now() + waitMs, isPending: false })
   }
 
-  /** Asks relays for a connection to a peer, one after the other, unless that is under way. Never rejects. */
+  /** Dials a peer through each relay in turn, unless such a dial is in progress. Never rejects. */
   async dial(link: PeerLink): Promise<void> {
     if (this.#dialling.has(link)) return
     this.#dialling.add(link)
@@ -126,6 +131,6 @@ export class Relays {
     this.#directAtMs = nowMs + this.#links.limits.directRetryMs
     if (this.#round.length === 0) this.#round = this.#links.filter(({ relay }) => relay !== undefined)
     const link = this.#round.pop()
-    if (link?.relay !== undefined) link.dialDirectly().catch(() => {}) // as expected
+    if (link?.relay !== undefined) link.dialDirectly().catch(() => {}) // failure is expected
   }
 }

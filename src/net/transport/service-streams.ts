@@ -8,8 +8,8 @@ import { channelNames, channelTable, ECHO_PROTOCOL, HOP_PROTOCOL, STOP_PROTOCOL 
  */
 const REQUEST_BYTES_MAX = 8 * 1024
 /**
- * Maximum bytes that a peer may send on a stream that this node has opened. The longest answer is a list of peers from
- * the DHT.
+ * Maximum bytes that a peer may send on a stream that this node has opened. The longest response is a list of peers
+ * from the DHT.
  */
 const ANSWER_BYTES_MAX = 256 * 1024
 /**
@@ -29,8 +29,8 @@ const OWN_PROTOCOLS: ReadonlySet<string> = new Set([
 
 /**
  * Limits what a peer can make a stream hold. libp2p's own services (the DHT, identify, ping, and the negotiation of a
- * stream's protocol) answer any peer that can connect, and each of their streams buffers up to 4 MiB: so all that they
- * receive is limited. Of other streams, libp2p limits the unread bytes, and this class the unread chunks.
+ * stream's protocol) respond to any peer that can connect, and each of their streams buffers up to 4 MiB: so all that
+ * they receive is limited. Of other streams, libp2p limits the unread bytes, and this class the unread chunks.
  */
 export class StreamAllowance {
   readonly #stream: Stream

@@ -18,7 +18,7 @@ export interface ReceivingDisk {
    * of clients.
    */
   isBehind(): boolean
-  /** The longest wait for the disk, in ms. It must be shorter than the time after which a sender gives up. */
+  /** The longest wait for the disk, in ms. It must be shorter than the time after which a sender times out. */
   readonly waitMsMax: number
 }
 
@@ -49,7 +49,7 @@ export class SnapshotPace {
       await pause(DISK_CHECK_MS, undefined, { ref: false })
   }
 
-  /** Passes frames on at this pace. It does not wait while `isUrgent` returns true. */
+  /** Yields the frames at the throttled rate. Does not wait while `isUrgent` returns true. */
   async *pass(frames: SnapshotFrames, isUrgent = (): boolean => false): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const frame of frames) {
       if (typeof frame === 'function') {

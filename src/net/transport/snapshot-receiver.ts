@@ -52,7 +52,7 @@ export class InboundSnapshots {
   }
 
   /**
-   * @param isTrusted whether this node trusts the peer. If not, the stream is refused, and none of its data is
+   * @param isTrusted whether this node trusts the peer. If not, the stream is rejected, and none of its data is
    * buffered.
    */
   accept(stream: Stream, peer: PeerId, isTrusted: boolean): void {

@@ -10,8 +10,8 @@ import type { WriteScheduler } from './write-scheduler.js'
 import { Watchdog } from './watchdog.js'
 
 /**
- * How a snapshot stream ends: the sender closes its writing end after the last frame. The receiver answers with one
- * byte, followed by the reason in case of an error, and closes its own end. If the stream ends without an answer, the
+ * How a snapshot stream ends: the sender closes its writing end after the last frame. The receiver responds with one
+ * byte, followed by the reason in case of an error, and closes its own end. If the stream ends without a response, the
  * sender treats the transfer as failed.
  */
 export const ANSWER_OK = 0
@@ -21,7 +21,7 @@ export const REASON_BYTES_MAX = 512
 
 /**
  * Sends frames over a fresh stream with back-pressure and resolves once the receiver has confirmed the end.
- * @throws {Error} if either side gave up, with the receiver's reason if it gave one; the stream is then reset, and
+ * @throws {Error} if either side aborted, with the receiver's reason if it gave one; the stream is then reset, and
  * `frames` is closed
  */
 export async function sendSnapshot(
@@ -42,7 +42,7 @@ export async function sendSnapshot(
       }),
       toSink(stream, writeScheduler, stallMs)
     )
-    // an answer before the last frame is a refusal; its reason says more than the error from the stream reset that
+    // a response before the last frame is a rejection; its reason says more than the error from the stream reset that
     // follows
     await Promise.race([sent, answer.failure])
     watchdog.touch()
@@ -57,7 +57,7 @@ export async function sendSnapshot(
 }
 
 /**
- * An it-pipe transform: prefixes each frame with its length, and cuts the result into pieces that each fit in one send.
+ * An it-pipe transform: prefixes each frame with its length, and cuts the result into chunks that each fit in one send.
  */
 function lengthPrefixed(
   onProgress: () => void
@@ -80,7 +80,7 @@ function lengthPrefixed(
   }
 }
 
-/** The receiver's answer, which comes at the end of the snapshot, or earlier if there is an error. */
+/** Reads the receiver's response, which comes at the end of the snapshot, or earlier if there is an error. */
 class Answer {
   /** Resolves once the receiver has confirmed. */
   readonly received: Promise<void>

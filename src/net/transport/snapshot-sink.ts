@@ -4,8 +4,8 @@ import { toError } from './errors.js'
 import type { WriteScheduler, Writer } from './write-scheduler.js'
 
 /**
- * An it-pipe sink that writes each piece of a snapshot to `stream` when `writeScheduler` allows it. After the last
- * piece, it closes the stream for writing. An error resets the stream.
+ * An it-pipe sink that writes each chunk of a snapshot to `stream` when `writeScheduler` allows it. After the last
+ * chunk, it closes the stream for writing. An error resets the stream.
  */
 export function toSink(
   stream: Stream,
@@ -28,9 +28,9 @@ export function toSink(
 }
 
 /**
- * Holds one piece, and passes it on only when the stream has no unsent bytes. So a SWIM probe (a failure detector's
- * ping) on the same connection has to wait for at most one piece of each snapshot (`docs/internals/measured.md`,
- * "Bulk data beside probes").
+ * Holds one chunk, and passes it on only when the stream has no unsent bytes. So a SWIM probe (a failure detector's
+ * ping) on the same connection has to wait for at most one chunk of each snapshot (`docs/internals/measurements.md`, "Bulk
+ * data beside probes").
  */
 class PieceWriter implements Writer {
   readonly #stream: Stream
@@ -52,7 +52,7 @@ class PieceWriter implements Writer {
     })
   }
 
-  /** Resolves once the muxer has the piece. @throws {Error} if the stream closes first */
+  /** Resolves once the muxer has the chunk. @throws {Error} if the stream closes first */
   async send(piece: Uint8Array): Promise<void> {
     if (this.#stream.writeStatus !== 'writable') throw new Error('the stream closed')
     await new Promise<void>((resolve, reject) => {

@@ -42,8 +42,8 @@ export async function awaitPeersRead(connections: readonly Connection[], timeout
 }
 
 /**
- * Whether the other end answers a ping in time. Time in which this process was blocked does not count, because an
- * answer may already be waiting to be read.
+ * Whether the other end responds to a ping in time. Time in which this process was blocked does not count, because a
+ * response may already be waiting to be read.
  */
 export async function answersWithin(connection: Connection, timeoutMs: number): Promise<boolean> {
   let outcome: 'answered' | 'failed' | undefined
@@ -60,7 +60,7 @@ export async function answersWithin(connection: Connection, timeoutMs: number): 
   return outcome === 'answered'
 }
 
-/** A connection's bytes are read in order, so the answer to a ping shows that all earlier bytes were read. */
+/** A connection's bytes are read in order, so the response to a ping shows that all earlier bytes were read. */
 async function roundTrip(connection: Connection, timeoutMs: number): Promise<void> {
   const stream = await connection.newStream(PING_PROTOCOL, { signal: AbortSignal.timeout(timeoutMs) })
   await new Promise<void>((resolve) => {

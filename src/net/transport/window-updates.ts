@@ -5,12 +5,12 @@ import { encodeHeader, FLAG, TYPE, WINDOW_BYTES_MAX } from './yamux-frames.js'
  * never has to wait for them.
  */
 export const HELD_WINDOW_BYTES_MAX = 64 * 1024
-/** They are also sent once they are for this many streams, most of which have probably closed. */
+/** Updates are also flushed once this many streams have one pending. Most of those streams have probably closed. */
 const HELD_STREAMS_MAX = 64
 
 /**
- * The window updates of one connection that are not sent yet. libp2p's yamux answers every data frame with one, and on
- * its own an update costs both sides as much as a small frame does: a system call, the cipher and a wake-up. Even
+ * The window updates of one connection that are not sent yet. libp2p's yamux responds to every data frame with one, and
+ * on its own an update costs both sides as much as a small frame does: a system call, the cipher and a wake-up. Even
  * beside other frames, it costs the peer an event.
  */
 export class WindowUpdates {

@@ -7,7 +7,7 @@ import { inMicrotask } from './microtask.js'
 /** A source of bytes for one peer. */
 export interface Writer {
   /**
-   * Passes one piece of at most `bytesMax` bytes to the writer's stream, and returns its size. Returns 0 if the writer
+   * Passes one chunk of at most `bytesMax` bytes to the writer's stream, and returns its size. Returns 0 if the writer
    * has no data or the stream is full; the writer then calls `WriteScheduler.request` when it can write again. Never
    * throws.
    */
@@ -21,15 +21,16 @@ export interface Writer {
 export const PRIORITIES = ['probes', 'control', 'bulk'] as const
 export type Priority = (typeof PRIORITIES)[number]
 
-/** A piece may have this size even if less of the window is free, because each piece has a fixed cost. */
+/** A chunk may have this size even if less of the window is free, because each chunk has a fixed cost. */
 const PIECE_BYTES_MIN = 16 * 1024
 
 /**
  * Decides which writer is next. libp2p has no priorities: when a full connection drains, it notifies all its streams.
  * The stream that was opened first then fills the connection, and later streams may never be able to write. (Measured
  * here without this class: of 585 SWIM probes that shared a connection with a busy replication stream, only one was
- * answered.) So this class decides when each stream of a peer may write, by priority. Writers of the same priority take
- * turns, one piece each, until the connection accepts no more. Bulk writers also stop when their common window is full.
+ * acknowledged.) So this class decides when each stream of a peer may write, by priority. Writers of the same priority
+ * take turns, one chunk each, until the connection accepts no more. Bulk writers also stop when their common window is
+ * full.
  */
 export class WriteScheduler {
   /** The writers of each priority, in the order of their turns. */

@@ -44,7 +44,7 @@ function uint32At(bytes: Uint8Array, at: number): number {
   return value
 }
 
-/** For each frame, `begin` is called, then `data` for each piece of its content, and then `end`. */
+/** For each frame, `begin` is called, then `data` for each chunk of its content, and then `end`. */
 export interface FrameListener {
   begin(header: Header): void
   /** @param frame the header and all content, if they have arrived in one chunk */

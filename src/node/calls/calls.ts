@@ -11,27 +11,27 @@ type Kind = ForwardableMessage['kind']
 type MessageOf<Of extends string> = Extract<ForwardableMessage, { readonly kind: Of }>
 type NameOf<Of> = Of extends { readonly kind: `${infer Name}-request`; readonly id: number } ? Name : never
 
-/** Names a pair of messages with an id: `plan` stands for `plan-request` and `plan-reply`. */
+/** The name of an RPC, a pair of messages with an id: `plan` stands for `plan-request` and `plan-reply`. */
 export type QuestionName = NameOf<ForwardableMessage>
-/** The fields of a question's request, and of its reply, without kind and id. */
+/** The fields of an RPC's request, and of its reply, without kind and id. */
 export type Asked<Name extends QuestionName> = Omit<MessageOf<`${Name}-request`>, 'kind' | 'id'>
 export type Answered<Name extends QuestionName> = Omit<MessageOf<`${Name}-reply`>, 'kind' | 'id'>
 
-/** Whose messages of one kind are handled, and how many. */
+/** Access control and rate limiting for one kind of message. */
 export interface Access {
   /** `trusted` adds the peers that are not members, but may serve clients (`EntryCheck.isTrusted`). */
   readonly from: 'members' | 'trusted'
   /**
-   * Set if a few bytes ask for an answer that may be large, or take long to compute. `RequestLimits` then counts the
-   * requests: in the peer's `shared` account, or in one of their `own`. The latter is for requests that any client can
-   * make its node send, which must not keep that node from fetching the map or revoking a token.
+   * Set if a small request causes a response that may be large, or take long to compute. `RequestLimits` then counts
+   * the requests: in the peer's `shared` account, or in one of their `own`. The latter is for requests that any client
+   * can make its node send, which must not keep that node from fetching the map or revoking a token.
    */
   readonly cost?: 'shared' | 'own'
 }
 
 export const FROM_MEMBERS: Access = { from: 'members' }
 
-/** Answers a request by calling `reply`, now or later. If it does not, the request is repeated. */
+/** Handles a request, and responds by calling `reply`, now or later. Without a reply, the sender retries. */
 export type Answerer<Name extends QuestionName, From> = (
   request: Asked<Name>,
   from: From,
@@ -47,7 +47,7 @@ interface Ticking {
 }
 
 /**
- * Where the parts of a node register for the messages of other nodes, and for the ticks that repeat their own questions
+ * Dispatches the messages of other nodes to registered handlers, and drives the retries of this node's RPCs
  * (`DESIGN.md`, "Calls between nodes").
  */
 export class Calls {
@@ -69,7 +69,7 @@ export class Calls {
     this.#register(kind, access, handle)
   }
 
-  /** Registers the handler of a question's requests. Its reply gets the request's id. */
+  /** Registers the handler of an RPC's requests. Its reply gets the request's id. */
   answer<Name extends QuestionName>(name: Name, access: Access, answer: Answerer<Name, PeerId>): void {
     this.#register(`${name}-request`, access, (request: Asked<Name> & { readonly id: number }, from, nowMs) => {
       const reply = (answered: Answered<Name>): void => {
@@ -79,7 +79,7 @@ export class Calls {
     })
   }
 
-  /** Registers the handler of a question's replies. Only members are believed. */
+  /** Registers the handler of an RPC's replies. Replies from non-members are ignored. */
   onReply<Name extends QuestionName>(
     name: Name,
     handle: (reply: Answered<Name> & { readonly id: number }, member: MemberId, nowMs: number) => void
@@ -95,17 +95,17 @@ export class Calls {
     this.#handlers.set(kind, { ...access, handle })
   }
 
-  /** Has `calls` ticked from now on, after those that were added before. */
+  /** Registers `calls` for ticks. Ticks are delivered in the order of registration. */
   addTicks(calls: Ticking): void {
     this.#ticking.push(calls)
   }
 
-  /** Offers `calls` the responses that arrive on the streams for keys. */
+  /** Registers `calls` for the responses that arrive on the key-value streams. */
   addResponses(calls: { answered(from: PeerId, response: KvResponseMessage): boolean }): void {
     this.#waiting.push(calls)
   }
 
-  /** Counts a message if it is costly. @returns whether to handle it */
+  /** Applies the rate limit if the message is costly. @returns whether to handle the message */
   allows(peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
     const { kind } = message.kind === 'forward' ? message.message : message
     const cost = COSTLY_KINDS.has(kind) ? 'shared' : this.#handlers.get(kind)?.cost
@@ -139,7 +139,7 @@ export class Calls {
   }
 }
 
-/** Puts a message together. The types of the callers' parameters make sure that `fields` fit `kind`. */
+/** Builds a message. The types of the callers' parameters make sure that `fields` fit `kind`. */
 export const messageOf = (
   kind: `${QuestionName}-${'request' | 'reply'}`,
   id: number,

@@ -5,12 +5,12 @@ import type { MessageRelay } from './message-relay.js'
 import { idsFrom, OpenCalls } from './open-calls.js'
 import type { Call, Schedule } from './open-calls.js'
 
-/** Milliseconds between two attempts to reach the coordinator with a question. */
+/** The retry interval of RPCs to the coordinator, in ms. */
 const ASK_EVERY_MS = 300
-/** The most unanswered questions of one kind. This is plenty, because operators ask one question at a time. */
+/** The maximum number of pending RPCs of one kind. Operators send one request at a time, so this is plenty. */
 export const WAITING_MAX = 64
 
-/** The schedule of all that is asked of the coordinator. */
+/** The retry schedule of all RPCs to the coordinator. */
 export const coordinatorSchedule = (random: Prng): Schedule => ({
   nextId: idsFrom(random.uint32()),
   everyMs: ASK_EVERY_MS,
@@ -18,13 +18,18 @@ export const coordinatorSchedule = (random: Prng): Schedule => ({
 })
 
 interface Declaration<Name extends QuestionName> extends Access {
-  /** Runs on every voter of the map, and replies only on the coordinator. `from` is undefined if this node asks. */
+  /**
+   * Runs on every voter of the map, and replies only on the coordinator. `from` is undefined for this node's own
+   * requests.
+   */
   readonly answer: Answerer<Name, PeerId | undefined>
-  /** Whether answering changes nothing. This node then tries to answer even a question that is overdue. */
+  /**
+   * Whether the handler has no side effects. If so, this node tries to handle its own request even after the deadline.
+   */
   readonly isReadOnly: boolean
 }
 
-/** Asks the coordinator, whichever node that is, and answers if it is this one. */
+/** Both sides of an RPC to the coordinator: sends requests to it, and handles them if this node is the coordinator. */
 export class CoordinatorQuestion<Name extends QuestionName> {
   readonly #relay: MessageRelay
   readonly #name: Name
@@ -41,12 +46,12 @@ export class CoordinatorQuestion<Name extends QuestionName> {
     calls.onReply(name, (reply) => this.#open.close(reply.id)?.answer(reply))
   }
 
-  /** Number of unanswered questions. */
+  /** Number of pending requests. */
   get count(): number {
     return this.#open.count
   }
 
-  /** @param answer is called once, with undefined if too many questions wait or no answer arrives in time */
+  /** @param answer is called once, with undefined if too many requests are pending or no response arrives in time */
   ask(
     request: Asked<Name>,
     timeoutMs: number,

@@ -9,25 +9,25 @@ import { OpenCalls } from './open-calls.js'
 
 interface Declaration<Name extends QuestionName> extends Access, Schedule {
   readonly answer: Answerer<Name, PeerId>
-  /** Gets the replies for which no poll waits. */
+  /** Receives late replies, for which no poll is waiting. */
   readonly takeLate?: (member: MemberId, reply: Answered<Name> & { readonly id: number }, nowMs: number) => void
 }
 
-/** One question to several members. */
+/** One request that is sent to several members (scatter-gather). */
 export interface Poll<Name extends QuestionName> {
   readonly deadlineMs: number
   /** The members that have not replied yet. The poll ends when this is empty. */
   readonly awaited: Set<MemberId>
   /** Checked at every tick: whether to stop waiting for a member. */
   readonly isGivenUp?: (member: MemberId) => boolean
-  /** Asks those who should be asked now. `send` returns false if there is no way to the member. */
+  /** Sends the request to the members that are due now. `send` returns false if there is no route to the member. */
   attempt(send: (member: MemberId, request: Asked<Name>) => boolean): void
   take(member: MemberId, reply: Answered<Name>, nowMs: number): void
-  /** Called once, at the deadline at the latest. */
+  /** Called once when the poll ends, at its deadline at the latest. */
   end(nowMs: number): void
 }
 
-/** Asks many members at once, and answers when another node does so. */
+/** Both sides of a scatter-gather RPC: polls many members at once, and responds to the polls of other nodes. */
 export class MembersQuestion<Name extends QuestionName> {
   readonly #cluster: ClusterView
   readonly #relay: MessageRelay

@@ -7,8 +7,8 @@ type Forward = Extract<ClusterMessage, { readonly kind: 'forward' }>
 
 /**
  * Sends messages to other nodes. If this node cannot connect to a running member, for instance because of a firewall, a
- * third member passes the message on. This helper might be unable to reach the receiver too, so a sender that needs an
- * answer has to retry. The helper is chosen at random each time, so that a retry can take another route.
+ * third member passes the message on. This helper might be unable to reach the receiver too, so a sender that needs a
+ * response has to retry. The helper is chosen at random each time, so that a retry can take another route.
  *
  * In a large cluster, connections are opened on demand, by sending the first message. The receiver ignores a message
  * that arrives before the handshake, so the sender has to retry in this case too.

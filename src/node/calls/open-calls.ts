@@ -1,4 +1,4 @@
-/** When the calls of one kind are sent, and with which ids. */
+/** The retry schedule and the id generator for the calls of one kind. */
 export interface Schedule {
   readonly nextId: () => number
   /** Milliseconds between two attempts. Infinity if a call is sent only once. */
@@ -14,25 +14,25 @@ export interface Schedule {
   readonly beforeRound?: (nowMs: number) => void
 }
 
-/** A question that waits for its answer. */
+/** A pending RPC. */
 export interface Call {
   readonly deadlineMs: number
-  /** Tries once to get the answer. */
+  /** Makes one attempt to get a response. */
   attempt(id: number, nowMs: number): void
-  /** Called instead of `attempt` when no answer is expected any more. The call is closed by then. */
+  /** Called instead of `attempt` when no response is expected any more. The call is closed by then. */
   giveUp(nowMs: number): void
 }
 
 /**
- * Ids that count up from `first`. It should be random. Otherwise a late answer to a question from before a restart
- * could match a new question.
+ * Ids that count up from `first`. It should be random. Otherwise a late response to a request from before a restart
+ * could match a new request.
  */
 export function idsFrom(first: number): () => number {
   let next = first
   return () => next++
 }
 
-/** The unanswered calls of one kind: gives each an id, and repeats it until it is closed or overdue. */
+/** The pending calls of one kind: gives each an id, and retries it until it is closed or times out. */
 export class OpenCalls<Kept extends Call = Call> {
   readonly #schedule: Schedule
   readonly #open = new Map<number, { readonly call: Kept; dueMs: number }>()
@@ -83,7 +83,7 @@ export class OpenCalls<Kept extends Call = Call> {
     return call
   }
 
-  /** @param isHopeless tells which calls are given up before their deadlines */
+  /** @param isHopeless selects the calls to abort before their deadlines */
   tick(nowMs: number, isHopeless?: (call: Kept) => boolean): void {
     const { pace, everyMs, beforeRound } = this.#schedule
     if (pace === 'in-rounds') {

@@ -9,7 +9,7 @@ import type { Call } from './open-calls.js'
 
 /** A request to one peer. */
 interface PeerRequest extends Call {
-  /** Undefined if this node answers itself, with `PeerRequests.settle`. */
+  /** Undefined if this node handles the request locally, with `PeerRequests.settle`. */
   readonly peer: PeerId | undefined
   /** Whether a result ends the request. By default, each does. */
   readonly accepts?: (result: RequestResult) => boolean
@@ -17,7 +17,7 @@ interface PeerRequest extends Call {
 }
 
 /**
- * Requests to one certain peer, on the streams for keys. The gateway's requests use the same streams, so the ids have
+ * Requests to a specific peer, on the key-value streams. The gateway's requests use the same streams, so the ids have
  * to be the gateway's. The owner calls `tick`.
  */
 export class PeerRequests extends OpenCalls<PeerRequest> {
@@ -41,7 +41,7 @@ export class PeerRequests extends OpenCalls<PeerRequest> {
   }
 }
 
-/** Sends a query that the peer itself answers. A request has to name a bucket, even if its receiver needs none. */
+/** Sends a query that the peer itself handles. A request has to name a bucket, even if its receiver needs none. */
 export function sendQuery(
   { cluster: { map, epoch }, outbox }: NodeContext,
   peer: PeerId,

@@ -13,7 +13,7 @@ export type Presence =
   | { readonly kind: 'gone'; readonly needed: string | undefined }
 
 /**
- * A peer that asks to become a member. `invite` is the key of its invite, which the caller has verified; absent if the
+ * A peer that requests admission. `invite` is the key of its invite, which the caller has verified; absent if the
  * cluster needs none.
  */
 export interface Joining extends Pick<MapMember, 'zone' | 'preferredZone'> {
@@ -23,8 +23,8 @@ export interface Joining extends Pick<MapMember, 'zone' | 'preferredZone'> {
 }
 
 /**
- * The answer to a peer that asks to become a member. It comes from the coordinator, the node that decides all changes
- * to the cluster map.
+ * The response to a peer that requests admission. It comes from the coordinator, the node that decides all changes to
+ * the cluster map.
  */
 export type Admission =
   | { readonly kind: 'propose'; readonly command: MapCommand }

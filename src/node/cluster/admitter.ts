@@ -12,7 +12,7 @@ import type { MapExchange } from './map-exchange.js'
 
 /** The coordinator's part in an admission. `EventRouter` implements it. */
 export interface Admissions {
-  /** Called on the coordinator: decides whether a peer that asks for admission becomes a member. */
+  /** Called on the coordinator: decides whether a peer that requests admission becomes a member. */
   admissionOf(map: ClusterMap, joining: Joining): Admission
   /**
    * Passes a peer's request to become a member on to the coordinator. The peer's earlier requests had no effect, so it

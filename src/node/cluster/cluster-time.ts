@@ -5,18 +5,19 @@ import type { ClockReading } from '../../../protocols/membership/index.js'
 import type { NodeOptions, TimeEstimate, TimeReport, WallClock } from '../../ports/index.js'
 
 /**
- * Clocks that differ by at most this many ms agree. While few members are heard, a wrong clock can move the estimate by
- * half as much.
+ * Clocks that differ by at most this many ms agree. While few clocks are sampled, a wrong clock can move the estimate
+ * by half as much.
  */
 const AGREE_MS = 500
 /** If the distance between this node's two clocks changes by more than this many ms at once, one of them has jumped. */
 const JUMP_MS = 250
 /**
- * A smaller change of that distance, in ms, comes from rounding, and from reading the two clocks one after the other.
+ * A smaller change of the distance between this node's two clocks, in ms, comes from rounding, and from reading the two
+ * clocks one after the other.
  */
 const NOISE_MS = 2
 /**
- * An answer that took longer than this many ms says too little about the clock. The error of any other is at most its
+ * A response that took longer than this many ms says too little about the clock. The error of any other is at most its
  * round trip.
  */
 const ROUND_TRIP_MS_MAX = 2000
@@ -26,8 +27,8 @@ const ROUND_TRIP_MS_MAX = 2000
  */
 const READING_AGE_MS_MAX = 300_000
 /**
- * Without a full mesh a node hears only the members that it is connected to. They stand for the cluster, but as if they
- * were at least this many.
+ * Without a full mesh a node samples only the clocks of connected members. These represent the cluster, whose size is
+ * taken to be at least this.
  */
 const SAMPLE_COUNT_MIN = 5
 /**
@@ -41,7 +42,7 @@ const clamp = (timeMs: number): number => Math.min(TIME_MS_MAX, Math.max(0, Math
 
 /**
  * The median of `offsets`, which come from some of `memberCount` clocks, if no minority of those clocks can have
- * decided it; otherwise undefined. That is so if the wrong clocks are a minority even among those that were heard, or
+ * decided it; otherwise undefined. That is so if the wrong clocks are a minority even among those that were sampled, or
  * if more than half of all clocks agree.
  */
 export function trustedMedian(offsets: readonly number[], memberCount: number): number | undefined {
@@ -72,12 +73,12 @@ export class ClusterTime implements TimeEstimate {
   #ownOffsetMs: number
   #offsetMs: number
   /**
-   * `own`: the cluster has one or two members, so no clock can be outvoted. `guess`: too few clocks have been heard.
+   * `own`: the cluster has one or two members, so no clock can be outvoted. `guess`: too few clocks have been sampled.
    */
   #source: TimeReport['source'] = 'guess'
   #isFar = false
   #checkAtMs = -Infinity
-  /** The estimate needs no turn of its own: an idle node has one at least every second. */
+  /** No timer is needed: an idle node runs a turn at least every second. */
   readonly nextDeadlineMs = Infinity
 
   constructor(clock: WallClock, log: Logger, options: Pick<NodeOptions, 'peer' | 'tuning'>) {
@@ -122,7 +123,7 @@ export class ClusterTime implements TimeEstimate {
 
   /**
    * By how many ms the clock of this node or of a connected peer is ahead of the estimate. Undefined if that clock has
-   * not been heard.
+   * not been sampled.
    */
   clockAheadMs(peer: PeerId): number | undefined {
     const offsetMs = peer === this.#options.peer ? this.#ownOffsetMs : this.#readings.get(peer)?.offsetMs
@@ -134,7 +135,7 @@ export class ClusterTime implements TimeEstimate {
     return nowMs < 0 ? {} : { askedMs: Math.floor(nowMs) }
   }
 
-  /** The value of `clock` for the answer to a handshake or a ping. There is none if the peer has not asked. */
+  /** The value of `clock` for the response to a handshake or a ping. Absent if the peer has not requested it. */
   answer(askedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
     if (askedMs === undefined) return {}
     const estimateMs = this.timeMs(nowMs)
@@ -147,7 +148,7 @@ export class ClusterTime implements TimeEstimate {
     }
   }
 
-  /** A connected peer of this cluster has answered. */
+  /** Records the clock reading in a response from a connected peer of this cluster. */
   heard(peer: PeerId, { askedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
     if (askedMs > nowMs || nowMs - askedMs > ROUND_TRIP_MS_MAX) return
     this.#readOwnClock()
@@ -162,13 +163,13 @@ export class ClusterTime implements TimeEstimate {
       atMs: nowMs
     })
     this.#update()
-    // A member that heard enough clocks earlier knows the time, even if the clocks that run now are too few to tell.
+    // A member that sampled enough clocks earlier knows the time, even if the clocks that run now are too few to tell.
     if (this.#source !== 'guess' || estimateMs === undefined || !this.#members.has(peer)) return
     this.#offsetMs = offsetOf(estimateMs, this.#ownOffsetMs)
     this.#source = 'median'
   }
 
-  /** The peer's clock stops counting: it may be set right, or wrong, while it cannot be heard. */
+  /** Drops the peer's clock reading, because the clock may be changed while the peer is disconnected. */
   disconnected(peer: PeerId): void {
     this.#readings.delete(peer)
   }
@@ -196,7 +197,7 @@ export class ClusterTime implements TimeEstimate {
 
   /**
    * After a jump, this node cannot tell which of its clocks has jumped. If it was the monotonic one, as when a virtual
-   * machine is resumed, all offsets are wrong. So the time is unknown until the next answer of a member.
+   * machine is resumed, all offsets are wrong. So the time is unknown until the next response of a member.
    */
   #readOwnClock(): void {
     const offsetMs = this.#clock.offsetMs()
@@ -216,7 +217,7 @@ export class ClusterTime implements TimeEstimate {
     return offsets
   }
 
-  /** If the clocks that are heard now cannot be trusted, an earlier median stays in force. */
+  /** If the clocks that are sampled now cannot be trusted, an earlier median stays in force. */
   #update(): void {
     const { size } = this.#members
     if (size <= 2 && this.#members.has(this.#options.peer)) {

@@ -64,14 +64,17 @@ const MAP_PUSH_PEERS_MAX = 32
 /** For this many ms, a newer map that a peer has announced is expected to arrive. */
 const ANNOUNCED_MS = 5000
 
-/** The messages of `Cluster.step` that ask for much with a few bytes (`RequestLimits`). */
+/** The messages of `Cluster.step` that are small but costly to serve, and so are rate-limited (`RequestLimits`). */
 export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
   'map-request',
   'admit-request',
   'found-accept'
 ] as const)
 
-/** A member without copies has no say in founding, admissions and the map, so these messages of it are ignored. */
+/**
+ * A member without replicas takes no part in bootstrapping, admissions and map changes, so these messages from it are
+ * ignored.
+ */
 const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
   'refuse',
   'found-propose',
@@ -83,7 +86,7 @@ const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
 ] as const)
 
 /**
- * The cluster that this node belongs to: how it is founded, how nodes become members, and how this node gets new
+ * The cluster that this node belongs to: how it is bootstrapped, how nodes become members, and how this node gets new
  * versions (epochs) of the cluster map (`src/core/cluster-map/DESIGN.md`).
  */
 export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, FounderOwner {
@@ -138,7 +141,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#founder = new Founder(node, this, this.#exchange, this.#handshakes, this.#setup)
   }
 
-  /** Starts founding a cluster or asking for admission, depending on the disk and the configuration. */
+  /** Starts bootstrapping a cluster or requesting admission, depending on the disk and the configuration. */
   begin(nowMs: number): void {
     this.#nowMs = nowMs
     this.#founder.begin(nowMs)
@@ -167,7 +170,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * Asks some connected peers for the map changes since epoch (version) `after`. Used when `history` no longer goes
+   * Queries some connected peers for the map changes since epoch (version) `after`. Used when `history` no longer goes
    * back that far.
    */
   requestOldChanges(after: Epoch): void {
@@ -239,12 +242,12 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#handshakes.isAccepted(peer)
   }
 
-  /** Connected peers of this cluster, except members without copies. */
+  /** Connected peers of this cluster, except members without replicas. */
   get acceptedPeers(): readonly PeerId[] {
     return this.#handshakes.accepted()
   }
 
-  /** The connected members without copies. */
+  /** The connected members without replicas. */
   withoutCopies(): readonly MemberWithoutCopies[] {
     return this.#handshakes.withoutCopies()
   }
@@ -356,7 +359,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   /**
    * A second process with the identity of a connected peer has connected. The first process is alive and stays
-   * connected. The second process is refused, and the first process is sent the second one's address.
+   * connected. The second process is rejected, and the first process is sent the second one's address.
    */
   duplicateConnected(peer: PeerId, remote: Multiaddr, refuse: (frame: Uint8Array) => void, nowMs: number): void {
     this.#nowMs = nowMs
@@ -415,7 +418,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   /**
    * A peer has announced the epoch of its map and its newest durable batch, in a failure detector probe or in the
-   * answer to such a probe.
+   * response to such a probe.
    */
   heard(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
     this.#handshakes.heard(peer, durableBatch)
@@ -449,7 +452,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#record.now.isNewcomer
   }
 
-  /** No partition lacks replicas any more, so this node is no longer a newcomer. */
+  /** No partition lacks replicas any more, so this node has finished joining. */
   endNewcomerPhase(): void {
     this.#record.update({ isNewcomer: false })
   }
@@ -495,7 +498,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const isAccepted = this.isAccepted(from)
     switch (message.kind) {
       case 'refuse':
-        // Meant for another process with this identity, or about an older handshake.
+        // The rejection is meant for another process with this identity, or about an older handshake.
         if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return
         this.#refused(from, hello, message.code, message.reason)
         this.#founder.step(
@@ -546,7 +549,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         this.#founder.statusArrived(from, hello, message, nowMs)
         return
       case 'map-request':
-        // Peers of this cluster get the changes. A node that is still joining needs the whole map.
+        // Peers of this cluster get the changes. A node that is still joining needs the full map.
         if (message.epoch === undefined || this.epoch > message.epoch)
           this.#exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
         return
@@ -590,7 +593,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   peerIntroduced(from: PeerId, hello: Hello): void {
-    // It does not count towards a founding, and its cluster may be one that has ceased to exist.
+    // A member without replicas takes no part in bootstrapping, and its cluster may no longer exist.
     if (hello.hasNoCopies === true && this.#clusterId === undefined) return
     this.#founder.introduced(from, hello, this.#nowMs)
     this.#founder.step(
@@ -700,7 +703,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   takeMap(map: ClusterMap, command: MapCommand | undefined): void {
     const { commit } = this.#node
     if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return
-    // No correct member sends it: they refuse this node first.
+    // No correct member sends such a map: it would reject this node's handshake first.
     if (clusterVersionOf(map) > this.clusterVersions.known) return
     const [before, versionBefore, old = map] = [this.selfMember, this.clusterVersion, this.map]
     this.clusterVersions.promise(clusterVersionOf(map))

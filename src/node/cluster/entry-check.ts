@@ -17,11 +17,13 @@ import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
 
 /**
- * A member that has left keeps its rights for this many ms. It has to learn that it has left, and to finish its
+ * A member that has left keeps its permissions for this many ms. It has to learn that it has left, and to finish its
  * clients' requests.
  */
 const LEAVER_MS = 60_000
-/** How often the accepted peers are checked again, in ms. Invites expire, and so do the rights of former members. */
+/**
+ * How often the accepted peers are checked again, in ms. Invites expire, and so do the permissions of former members.
+ */
 const CHECK_EVERY_MS = 1000
 
 const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`
@@ -31,21 +33,21 @@ const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', rea
 /**
  * Decides which peers this node talks to, by its own copy of the cluster map (`src/core/cluster-map/DESIGN.md`,
  * "Invites and revoked nodes"). Revoked peers get nothing. If the cluster is closed, a peer with an invite gets the map
- * and gossip, and only members get keys and may ask for changes. A member without copies counts as one while its invite
- * is unused.
+ * and gossip, and only members get keys and may request changes. A member without replicas counts as one while its
+ * invite is unused.
  */
 export class EntryCheck {
   readonly #node: NodeContext
   /** Whether to believe a peer that is no member, and claims to have a newer map (`MapTrust`). */
   readonly #believes: (peer: PeerId) => boolean
   readonly #invite: OwnInvite | undefined
-  /** The time until which each former member keeps its rights. */
+  /** The time until which each former member keeps its permissions. */
   readonly #leavers = new Map<PeerId, number>()
-  /** The connected members without copies whose invites were valid at the last verdict. */
+  /** The connected members without replicas whose invites were valid at the last check. */
   readonly #invited = new Set<PeerId>()
   #checkAtMs = 0
 
-  /** @param invite the one with which this node was started */
+  /** @param invite the invite with which this node was started */
   constructor(node: NodeContext, believes: (peer: PeerId) => boolean, invite: OwnInvite | undefined) {
     this.#node = node
     this.#believes = believes
@@ -61,7 +63,7 @@ export class EntryCheck {
     return isRevoked(this.#node.cluster.map, peer)
   }
 
-  /** Whether a peer may read and write keys, and ask for reports and changes, once its handshake is accepted. */
+  /** Whether a peer may read and write keys, and request reports and changes, once its handshake is accepted. */
   isTrusted(peer: PeerId): boolean {
     const {
       cluster: { map },
@@ -93,7 +95,7 @@ export class EntryCheck {
     )
   }
 
-  /** Whether it is time to ask for the verdicts on the accepted peers again. True once in each interval. */
+  /** Whether it is time to check the accepted peers again. True once in each interval. */
   isCheckDue(): boolean {
     const { nowMs } = this.#node.turn
     if (nowMs < this.#checkAtMs) return false
@@ -173,8 +175,8 @@ export class EntryCheck {
   }
 
   /**
-   * Whether a refusal shows that this node will never get in, so that its process should end.
-   * @param epoch of the refusing peer's map
+   * Whether a rejection shows that this node will never get in, so that its process should end.
+   * @param epoch of the rejecting peer's map
    */
   isFinal(from: PeerId, code: RefusalCode, epoch: number, reason?: string): boolean {
     const { cluster } = this.#node

@@ -8,23 +8,25 @@ import { clusterVersionKnownBy, type Handshakes } from '../connections/handshake
 import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
 
-/** A fellow that has sent no status for this many ms is disconnected. It should have sent ten. */
+/** A bootstrap peer that has sent no status for this many ms is disconnected. It should have sent ten. */
 const SILENT_MS = 5000
-/** How long founding waits for a node that a fellow has named, and how often that node is dialled, in ms. */
+/**
+ * How long bootstrapping waits for a node that a bootstrap peer has named, and how often that node is dialled, in ms.
+ */
 const NEIGHBOUR_MS = 1000
-/** A member that has disconnected still keeps this node from founding for this many ms: it may be restarting. */
+/** A member that has disconnected still keeps this node from bootstrapping for this many ms: it may be restarting. */
 const MEMBER_REMEMBERED_MS = 10_000
 
 /**
- * Tells a node that was started with `expect` and has no cluster which other such nodes, its fellows, are
- * connected, and whether a cluster may exist already (`src/node/cluster/DESIGN.md`, "Looking before founding").
+ * Tells a node that was started with `expect` and has no cluster which other such nodes (bootstrap peers) are
+ * connected, and whether a cluster may exist already (`src/node/cluster/DESIGN.md`, "Discovery before bootstrapping").
  */
 export class Fellows {
   readonly #node: NodeContext
   readonly #handshakes: Handshakes
-  /** When each connected fellow was last heard, and its last status, if one has arrived. */
+  /** When each connected bootstrap peer was last heard, and its last status, if one has arrived. */
   readonly #heard = new Map<PeerId, { readonly atMs: number; readonly status: FoundStatus | undefined }>()
-  /** The nodes that fellows name: since when, and when each was last dialled. */
+  /** The nodes that bootstrap peers have reported: when each was first reported, and when it was last dialled. */
   #neighbours = new Map<PeerId, { readonly sinceMs: number; dialledMs: number }>()
   #member: { readonly obstacle: string; readonly atMs: number } | undefined
   #inputs: GatheringInput[] = []
@@ -38,7 +40,7 @@ export class Fellows {
     return [...this.#heard.keys()]
   }
 
-  /** A handshake has arrived. Returns whether it is that of a fellow. */
+  /** A handshake has arrived. Returns whether it is that of a bootstrap peer. */
   introduced(peer: PeerId, hello: Hello, nowMs: number): boolean {
     const isFellow = hello.expected !== undefined && hello.clusterId === undefined
     if (!isFellow) this.forget(peer)
@@ -63,7 +65,7 @@ export class Fellows {
     if (this.#heard.delete(peer)) this.#inputs.push({ kind: 'absence', peer })
   }
 
-  /** A status as it is sent: with the nodes that the receiver should meet too. */
+  /** Builds the status message, which adds the nodes that the receiver should connect to. */
   message(status: OwnStatus): FoundStatus {
     const neighbours = this.peers
       .sort()
@@ -72,7 +74,9 @@ export class Fellows {
     return { kind: 'found-status', ...status, neighbours }
   }
 
-  /** What has happened since the last call. An obstacle comes before all other news, and its end after them. */
+  /**
+   * Returns the events since the last call. A blocker is reported before all other events, and its removal after them.
+   */
   take(nowMs: number): GatheringInput[] {
     for (const [peer, { atMs }] of this.#heard) {
       if (nowMs - atMs < SILENT_MS) continue
@@ -87,7 +91,7 @@ export class Fellows {
   }
 
   /**
-   * To be called with every handshake, even one that is refused. A member without copies does not count: it may have
+   * To be called with every handshake, even one that is rejected. A member without replicas does not count: it may have
    * outlived its cluster, and nobody could join through it.
    */
   noteMember(hello: Hello | undefined, atMs: number): void {
@@ -109,7 +113,7 @@ export class Fellows {
     return ''
   }
 
-  /** Nodes that know only some of the others so come to know all. */
+  /** Dials the nodes that bootstrap peers have reported, so that every bootstrapping node discovers all others. */
   #dialNeighbours(nowMs: number): void {
     const { transport, effects } = this.#node
     const before = this.#neighbours

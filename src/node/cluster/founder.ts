@@ -19,15 +19,15 @@ export interface FounderOwner {
    * map describes.
    */
   belong(map: ClusterMap): void
-  /** This node refuses a peer. */
+  /** This node rejects a peer. */
   peerRefused(peer: PeerId, code: RefusalCode, reason: string): void
 }
 
 /**
- * Founds a cluster, or joins one. Functions without I/O (`src/core/cluster-map/founding.ts`) make the decisions and
- * return effects, which this class carries out. A message is sent only when everything that earlier effects wrote to
- * disk is durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting
- * a proposed cluster id.
+ * Bootstraps a cluster, or joins one. Functions without I/O (`src/core/cluster-map/founding.ts`) make the decisions and
+ * return effects, which this class executes. A message is sent only when everything that earlier effects wrote to disk
+ * is durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting a
+ * proposed cluster id.
  */
 export class Founder {
   readonly #node: NodeContext
@@ -36,11 +36,11 @@ export class Founder {
   readonly #fellows: Fellows
   #setup: FoundingSetup
   #state: FoundingState
-  /** The effects that `startFounding` returned. `begin` carries them out, once the rest of the node exists. */
+  /** The effects that `startFounding` returned. `begin` executes them, once the rest of the node exists. */
   #firstEffects: readonly FoundingEffect[]
   #promiseBatch: BatchNumber
   #wakeAtMs = Infinity
-  /** What the log has last said that this node is waiting for. */
+  /** The last logged description of what this node is waiting for. */
   #logged = ''
 
   constructor(
@@ -70,12 +70,12 @@ export class Founder {
     return this.#wakeAtMs
   }
 
-  /** What this node is still waiting for before it can found or join a cluster, as text for operators. */
+  /** What this node is still waiting for before it can bootstrap or join a cluster, as text for operators. */
   get waiting(): ReturnType<typeof describeFounding> {
     return describeFounding(this.#setup, this.#state)
   }
 
-  /** How many nodes this one waits for to found a cluster with. Undefined without `expect`, or with a durable map. */
+  /** How many nodes this one expects for bootstrapping a cluster. Undefined without `expect`, or with a durable map. */
   get expected(): number | undefined {
     const isWaiting = this.#node.cluster.clusterId === undefined && this.#state.phase.kind !== 'promised'
     return isWaiting ? this.#setup.expected?.count : undefined
@@ -104,7 +104,7 @@ export class Founder {
     this.#logged = waiting
   }
 
-  /** A handshake has arrived, and may yet be refused. */
+  /** A handshake has arrived, and may yet be rejected. */
   helloArrived(hello: Hello, nowMs: number): void {
     if (this.#isGathering) this.#fellows.noteMember(hello, nowMs)
   }
@@ -131,7 +131,7 @@ export class Founder {
   }
 
   /**
-   * A peer that knows only this cluster version is about to be counted as a founding member, so the cluster must not
+   * A peer that knows only this cluster version is about to be counted as a bootstrap member, so the cluster must not
    * begin with a higher one.
    */
   limitClusterVersion(clusterVersion: number): void {

@@ -15,7 +15,7 @@ export function configuredSettings(origin: NodeOptions['origin']): Omit<FileSett
   }
 }
 
-/** How this node was started, in the form needed for founding (bootstrapping) a cluster. */
+/** How this node was started, in the form needed for bootstrapping a cluster. */
 export function foundingSetup(options: NodeOptions): FoundingSetup {
   const {
     origin,

@@ -7,12 +7,13 @@ import type { OwnNodeRecord } from './own-record.js'
 /**
  * If no other member is connected this many ms after the process starts, the process assumes that it runs on the node's
  * original disk. The disk could be a copy, but no member is there to detect that. With a higher value, the first node
- * of a restarted cluster is ready later. With a lower value, a copy on a slow network seems ready before it is refused.
+ * of a restarted cluster is ready later. With a lower value, a copy on a slow network seems ready before it is
+ * rejected.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
- * If a member refuses this process as a copy, the process normally exits. But if the process was first accepted at
- * least this many ms ago and other members are connected, it ignores the refusal. Those members would have refused a
+ * If a member rejects this process as a copy, the process normally exits. But if the process was first accepted at
+ * least this many ms ago and other members are connected, it ignores the rejection. Those members would have rejected a
  * real copy immediately.
  */
 const ESTABLISHED_MS = 10_000
@@ -100,7 +101,7 @@ export class Identity {
 
   /**
    * Whether this process counts as the original node: a member has accepted it, there are no other members, or
-   * `UNCONTRADICTED_MS` have passed and no member is connected. Members refuse a process on a copy of a running node's
+   * `UNCONTRADICTED_MS` have passed and no member is connected. Members reject a process on a copy of a running node's
    * disk.
    */
   isRecognised(nowMs: number): boolean {

@@ -99,7 +99,7 @@ export class MapTrust {
     return map === undefined || this.#events.isMajorityPresent(map.systemVoters)
   }
 
-  /** Whether most of them are also connected, so that this node would hear of a newer map from them. */
+  /** Whether most of the map's voters are also connected, so that this node would hear of a newer map from them. */
   get #reachesQuorum(): boolean {
     const { map } = this.#cluster
     return map === undefined || (this.#hasQuorum && this.#events.isMajorityConnected(map.systemVoters))

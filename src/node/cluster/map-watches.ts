@@ -13,7 +13,7 @@ import { mapChange, mapReport, unnamed } from './map-report.js'
  */
 export const MAP_WATCHERS_MAX = 4096
 /**
- * A client may need changes that were made before this process started. Other nodes are asked for them every
+ * A client may need changes that were made before this process started. They are requested from other nodes every
  * `REQUEST_EVERY_MS`. The client waits up to `OLD_CHANGES_MS_MAX`, because a process that has just started has to find
  * the other nodes first.
  */
@@ -43,7 +43,7 @@ export class MapWatches {
   #map: ClusterMap | undefined
   /** The time at which `tick` next checks the watchers, or Infinity if there are none. */
   #nextAtMs = Infinity
-  /** The earliest time at which this node asks the other nodes for old changes again. */
+  /** The earliest time at which this node queries the other nodes for old changes again. */
   #requestAtMs = -Infinity
   #isClosed = false
 
@@ -138,14 +138,14 @@ export class MapWatches {
   #requestOldChanges(after: Epoch, nowMs: number): void {
     if (nowMs >= this.#requestAtMs) {
       this.#requestAtMs = nowMs + REQUEST_EVERY_MS
-      this.#cluster.requestOldChanges(after) // the answers come with `hear`
+      this.#cluster.requestOldChanges(after) // the responses arrive through `hear`
     }
     this.#nextAtMs = Math.min(this.#nextAtMs, this.#requestAtMs)
   }
 
   /**
-   * @param answers a cache of the answers built in this call of `tick`, keyed by the watcher's epoch
-   * @returns the answer, or undefined if the watcher has to keep waiting
+   * @param answers a cache of the responses built in this call of `tick`, keyed by the watcher's epoch
+   * @returns the response, or undefined if the watcher has to keep waiting
    */
   #answer(watcher: Watcher, map: ClusterMap, nowMs: number, answers: Map<Epoch, MapAnswer>): MapAnswer | undefined {
     const { after, deadlineMs } = watcher
@@ -179,7 +179,7 @@ export class MapWatches {
     )
   }
 
-  /** The node stops: watchers get an error, and should ask another node. */
+  /** The node stops: watchers get an error, and should retry at another node. */
   close(): void {
     this.#isClosed = true
     for (const { answer } of this.#watchers) answer({ kind: 'failed', detail: { code: 'stopping' } })

@@ -11,8 +11,8 @@ const START_MS = 10_000
 /** How many messages are remembered, so that they are not logged again. */
 const LOGGED_MAX = 1000
 /**
- * After this many refusals for an invite or a version, a line is logged only when their number has doubled. An outsider
- * can make any number of peer ids, and claim another version in each handshake.
+ * After this many rejections for an invite or a version, a line is logged only when their number has doubled. An
+ * outsider can make any number of peer ids, and claim another version in each handshake.
  */
 const STRANGERS_LOGGED_MAX = 32
 
@@ -54,12 +54,12 @@ export class Notices {
   readonly #dialFailures = new Map<NodeName, string>()
   /** The nodes whose last dial failed because of the secret. */
   readonly #withOtherSecret = new Set<string>()
-  /** What each name and the LAN have answered last, as a sentence. */
+  /** The last result of resolving each DNS name and the LAN, as text for operators. */
   readonly #answers = new Map<AddressSource, string>()
   readonly #onlyJoins: boolean
   #obstacle: string | undefined
   /**
-   * Why this node was refused for want of an invite. Peers with outdated maps give other reasons, which must not hide
+   * Why this node was rejected for lack of an invite. Peers with outdated maps give other reasons, which must not hide
    * this one.
    */
   #ownInviteProblem: string | undefined
@@ -74,8 +74,8 @@ export class Notices {
 
   /**
    * The known reasons why this node is not a member. Only one unreachable node is reported: the first in the
-   * configuration file's order, because the file's first node founds the cluster. A node with the wrong secret takes
-   * priority, since waiting will not fix that.
+   * configuration file's order, because the file's first node bootstraps the cluster. A node with the wrong secret
+   * takes priority, since waiting will not fix that.
    */
   obstacles(connected: readonly NodeName[]): string[] {
     if (this.#ownInviteProblem !== undefined) return [this.#ownInviteProblem]
@@ -89,18 +89,18 @@ export class Notices {
     ]
   }
 
-  /** What the names and the LAN stand for. */
+  /** The addresses that the DNS names and the LAN resolve to, as text for operators. */
   get answers(): string[] {
     return [...this.#answers.values(), ...(this.#onlyJoins && this.#answers.size > 0 ? [ONLY_JOINS] : [])]
   }
 
-  /** The first question to a source is on its way. */
+  /** Called when the first lookup of an address source is in flight. */
   sourceAsked(source: AddressSource, hasCluster: boolean): void {
     if (this.#onlyJoins && !hasCluster && source === LAN) this.#log.info(ONLY_JOINS)
     this.#answers.set(source, source === LAN ? 'mDNS has not answered yet' : `${source} is not resolved yet`)
   }
 
-  /** Logs the answer of a source if it differs from the one before. */
+  /** Logs the result of resolving an address source, if it differs from the previous one. */
   sourceAnswered(source: AddressSource, answer: string, isError: boolean): void {
     if (this.#answers.get(source) === answer) return
     this.#answers.set(source, answer)
@@ -144,8 +144,8 @@ export class Notices {
     const name = (members?.find(({ peer }) => peer !== undefined && target.endsWith(peer)) ?? listed)?.name
     if (name !== undefined && reason === WRONG_SECRET) this.#withOtherSecret.add(name)
     else if (name !== undefined) this.#withOtherSecret.delete(name)
-    // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time.
-    // A node that has left or was replaced is still dialled for a while, and is expected not to answer.
+    // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time. A
+    // node that has left or was replaced is still dialled for a while, and is expected not to respond.
     const isOutsider = members !== undefined && name === undefined && (isPeerId(target) || target.includes('/p2p/'))
     const level = (isOutsider || nowMs - this.#startedMs < START_MS) && reason !== WRONG_SECRET ? 'info' : 'warn'
     this.#once(`${target} ${reason} ${level}`, () => {
@@ -158,7 +158,7 @@ export class Notices {
     })
   }
 
-  /** This node refuses a peer. The peer logs the reason as well, so either log explains why the two do not connect. */
+  /** This node rejects a peer. The peer logs the reason as well, so either log explains why the two do not connect. */
   refusing(peer: PeerId, name: NodeName | undefined, code: RefusalCode, reason: string, hasNoCluster: boolean): void {
     if (hasNoCluster) this.#obstacle = `${name ?? peer} was refused: ${reason}`
     this.#once(`refuse ${peer} ${code} ${reason}`, () => {
@@ -175,7 +175,7 @@ export class Notices {
     })
   }
 
-  /** A peer refuses this node. */
+  /** A peer rejects this node. */
   refused(by: PeerId, name: NodeName, code: RefusalCode, reason: string, isMember: boolean): void {
     if (code === 'not_invited' && !isMember) this.#ownInviteProblem = `${name} refused this node: ${reason}`
     else if (code === 'name_taken') {

@@ -6,19 +6,19 @@ import type { ClusterView } from '../context/cluster-view.js'
 /** Milliseconds between two requests to be admitted. */
 const ASK_EVERY_MS = 1000
 /**
- * How soon to ask again after a peer connects, in ms. The new peer may be the coordinator, the only node that can admit
+ * How soon to retry after a peer connects, in ms. The new peer may be the coordinator, the only node that can admit
  * this one.
  */
 const ASK_SOON_MS = 20
 /**
- * A node that has reached no voter for this many ms asks the other members, which pass its request on. Behind NAT it
- * may never reach one, because it is relayed only once it is a member.
+ * A node that has reached no voter for this many ms sends its request to the other members, which forward it. Behind
+ * NAT it may never reach one, because it is relayed only once it is a member.
  */
 const VOTERLESS_MS = 3000
 
 /**
- * Asks the voters of the system partition (the Raft group that replicates the cluster map) to admit this node, until
- * the map lists it.
+ * Requests admission from the voters of the system partition (the Raft group that replicates the cluster map), until
+ * the map lists this node.
  */
 export class OwnAdmission {
   readonly #cluster: ClusterView
@@ -35,15 +35,15 @@ export class OwnAdmission {
     this.#options = options
   }
 
-  /** Whether this node knows a map that does not list it, and has not left. No map lists a member without copies. */
+  /** Whether this node knows a map that does not list it, and has not left. No map lists a member without replicas. */
   get isNeeded(): boolean {
     if (this.#options.hasNoCopies === true) return false
     return this.#cluster.map !== undefined && this.#cluster.selfMember === undefined && !this.hasLeft
   }
 
   /**
-   * The peers to ask: the voters of the system partition. Only that partition's Raft leader, which is called the
-   * coordinator, can admit this node. The list is empty if this node needs no admission.
+   * The peers to request admission from: the voters of the system partition. Only that partition's Raft leader, which
+   * is called the coordinator, can admit this node. The list is empty if this node needs no admission.
    */
   admitters(): PeerId[] {
     const { map } = this.#cluster

@@ -28,16 +28,16 @@ const REPEAT_MS = 1000
 const HANDSHAKE_MS_MAX = 5000
 /**
  * A process that runs on a copy of a node's disk can pass for that node. Once a peer's process has been connected for
- * this many ms, it counts as the original node. If it ran on a copy, members that know the original would have refused
+ * this many ms, it counts as the original node. If it ran on a copy, members that know the original would have rejected
  * it by then, and it would have stopped.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
  * How long the connection to a member of another cluster stays open, in ms. By then, the peer has read why it was
- * refused, and the connection only wastes memory.
+ * rejected, and the connection only wastes memory.
  */
 const FOREIGN_MS_MAX = 30_000
-/** How long a connection stays open after a refusal, in ms, so that the peer can read the reason. */
+/** How long a connection stays open after a rejection, in ms, so that the peer can read the reason. */
 const REFUSAL_READ_MS = 300
 
 /**
@@ -46,7 +46,7 @@ const REFUSAL_READ_MS = 300
  */
 const ADMITTED_WITHIN_MS = 3000
 
-/** At most this many members without copies are connected at once: half of the transport's connections. */
+/** At most this many members without replicas are connected at once: half of the transport's connections. */
 const WITHOUT_COPIES_MAX = 512
 
 /** The highest cluster version that the sender of a handshake knows. */
@@ -58,15 +58,15 @@ export type EntryVerdict = 'accept' | 'wait' | { readonly code: RefusalCode; rea
 /** A node's description of itself in its handshake. */
 export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> {
   /**
-   * The node's cluster version, or 1 if it has no cluster. Every release refuses a handshake whose `version`
-   * it does not know.
+   * The node's cluster version, or 1 if it has no cluster. Every release rejects a handshake whose `version` it does
+   * not know.
    */
   readonly version: number
   /** The highest cluster version that the node knows; absent if that is 1. */
   readonly knownClusterVersion?: number
-  /** Asks for the peer's clock (`ClusterTime`). */
+  /** If set, requests the peer's clock reading (`ClusterTime`). */
   readonly askedMs?: number
-  /** Present while the node waits to found a cluster of this many nodes. */
+  /** Present while the node waits to bootstrap a cluster of this many nodes. */
   readonly expected?: number
   readonly clusterName: string
   /** Undefined if the node does not belong to a cluster yet. */
@@ -96,20 +96,22 @@ export interface HandshakesOwner {
   isMember(peer: PeerId): boolean
   /** Whether a peer is kept out because it is revoked or has no invite. */
   entryVerdict(peer: PeerId, hello: Hello): EntryVerdict
-  /** The message with which this node accepts a handshake. It answers the handshake's question for the clock. */
+  /**
+   * The message with which this node accepts a handshake. It carries the clock reading that the handshake requested.
+   */
   welcomeFor(hello: Hello): ClusterMessage
   /** A peer has sent a valid handshake, so this node can now send it messages. */
   peerIntroduced(peer: PeerId, hello: Hello): void
-  /** A peer's handshake names another cluster than this node's. The peer may be refused afterwards. */
+  /** A peer's handshake names another cluster than this node's. The peer may be rejected afterwards. */
   foreignerMet(peer: PeerId, hello: Hello): void
   /** A connected peer belongs to the same cluster as this node. */
   peerAccepted(peer: PeerId, hello: Hello): void
   /**
    * This node has learned a mark (`LineageMark`) that should be stored: a newer mark of a member's disk, or the mark of
-   * a disk that this node refused.
+   * a disk that this node rejected.
    */
   memberMarked(peer: PeerId): void
-  /** This node refuses a peer. `name` is given if `Handshakes` does not keep the peer's handshake. */
+  /** This node rejects a peer. `name` is given if `Handshakes` does not keep the peer's handshake. */
   peerRefused(peer: PeerId, code: RefusalCode, reason: string, name?: NodeName): void
 }
 
@@ -192,14 +194,14 @@ export class Handshakes {
     return this.#links.get(peer)?.accepted === true
   }
 
-  /** Connected peers of this cluster, except members without copies. */
+  /** Connected peers of this cluster, except members without replicas. */
   accepted(): PeerId[] {
     return [...this.#links].flatMap(([peer, { accepted, hello }]) =>
       accepted && hello?.hasNoCopies !== true ? [peer] : []
     )
   }
 
-  /** The connected members without copies. */
+  /** The connected members without replicas. */
   withoutCopies(): MemberWithoutCopies[] {
     return [...this.#links].flatMap(([peer, { accepted, hello, sinceMs }]) =>
       accepted && hello?.hasNoCopies === true ? [{ peer, hello, sinceMs }] : []
@@ -207,13 +209,13 @@ export class Handshakes {
   }
 
   /**
-   * The last handshake of a connected peer. Undefined if none has arrived, or if the peer was refused because of it.
+   * The last handshake of a connected peer. Undefined if none has arrived, or if the peer was rejected because of it.
    */
   helloOf(peer: PeerId): Hello | undefined {
     return this.#links.get(peer)?.hello
   }
 
-  /** Names of the connected peers that have sent a handshake, of any cluster. Members without copies own no name. */
+  /** Names of the connected peers that have sent a handshake, of any cluster. Members without replicas own no name. */
   names(): NodeName[] {
     return [...this.#links.values()].flatMap(({ hello }) =>
       hello === undefined || hello.hasNoCopies === true ? [] : hello.name
@@ -357,7 +359,7 @@ export class Handshakes {
     const verdict = cluster.entryVerdict(peer, hello)
     if (verdict === 'accept') return true
     if (verdict !== 'wait') {
-      this.#introduce(peer, link, nowMs) // the peer weighs the refusal by the epoch in here
+      this.#introduce(peer, link, nowMs) // the peer needs the handshake's epoch to evaluate the rejection
       outbox.cluster(peer, { kind: 'refuse', ...verdict, clusterId: cluster.introduction.clusterId })
       cluster.peerRefused(peer, verdict.code, verdict.reason, hello.name)
       link.isShutOut = true
@@ -465,7 +467,7 @@ export class Handshakes {
   }
 
   /**
-   * Closes the connection to a process that was refused because of its disk or version, so that the right one can
+   * Closes the connection to a process that was rejected because of its disk or version, so that the right one can
    * connect. The time limit for the handshake is shortened to `REFUSAL_READ_MS`, after which `tick` closes the
    * connection.
    */
@@ -475,10 +477,10 @@ export class Handshakes {
   }
 
   /**
-   * Refuses a peer whose disk lacks a batch that the peer had announced as durable. From then on, this node recognises
+   * Rejects a peer whose disk lacks a batch that the peer had announced as durable. From then on, this node recognises
    * the disk by its marks. The batch number is not enough for that: later writes raise it again without restoring the
    * lost data.
-   * @returns whether the peer was refused
+   * @returns whether the peer was rejected
    */
   #refusesRolledBack(peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
     const { lineage, durableBatch } = hello
@@ -504,9 +506,9 @@ export class Handshakes {
   }
 
   /**
-   * Refuses a peer whose disk lacks the newest mark that this node knows of that peer. Either the disk is an older
+   * Rejects a peer whose disk lacks the newest mark that this node knows of that peer. Either the disk is an older
    * state, or it was copied and the known mark was written to the other disk.
-   * @returns whether the peer was refused
+   * @returns whether the peer was rejected
    */
   #refusesOtherDisk(peer: PeerId, hello: Hello): boolean {
     const mark = this.#marks.get(peer)
@@ -566,7 +568,7 @@ export class Handshakes {
   /**
    * Another member reports the newest mark of `peer`'s disk. This node might not know the mark if it joined recently,
    * or was disconnected when `peer` last started. If a process with the identity of `peer` is connected here and its
-   * disk lacks the mark, the process is refused, and what it has announced is forgotten. But if the process was
+   * disk lacks the mark, the process is rejected, and what it has announced is forgotten. But if the process was
    * accepted here at least `UNCONTRADICTED_MS` ago, the report is ignored.
    */
   learnMark(peer: PeerId, mark: LineageMark, nowMs: number): void {
@@ -604,7 +606,7 @@ export class Handshakes {
     const isMember = this.#parts.cluster.isMember(peer)
     this.#parts.effects.ask({ kind: 'trust', peer, isMember: isMember || hello.hasNoCopies === true })
     this.#remember(peer, hello)
-    // Also after a repeated handshake, since the first `welcome` may be lost.
+    // The `welcome` is also sent after a repeated handshake, since the first one may be lost.
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
     if (!isNew) return
     // A new node needs the marks of all disks. A member only needs those of disks that have been copied.
@@ -638,8 +640,8 @@ export class Handshakes {
   }
 
   /**
-   * @param mark the newest mark of the refused disk. A process whose disk has a different newest mark ignores the
-   * refusal. Without `mark`, the refusal applies to every process.
+   * @param mark the newest mark of the rejected disk. A process whose disk has a different newest mark ignores the
+   * rejection. Without `mark`, the rejection applies to every process.
    */
   refuse(peer: PeerId, code: RefusalCode, reason: string, mark?: number): void {
     this.#parts.cluster.peerRefused(peer, code, reason)
@@ -653,7 +655,7 @@ export class Handshakes {
   }
 
   /**
-   * Refuses the connected peers that do not know `clusterVersion`, or only the one that is named. Nothing more is taken
+   * Rejects the connected peers that do not know `clusterVersion`, or only the one that is named. Nothing more is taken
    * from them.
    */
   refuseOlder(clusterVersion: number, nowMs: number, only?: PeerId): void {
@@ -670,7 +672,7 @@ export class Handshakes {
   }
 
   /**
-   * An older version reads a refusal only after a handshake that it understands. That handshake names no cluster:
+   * An older version reads a rejection only after a handshake that it understands. That handshake names no cluster:
    * otherwise the peer would accept this node, and apply the log entries that it is sent, skipping those that it cannot
    * decode.
    * @returns the reason that the peer was given

@@ -3,11 +3,11 @@ import type { ClusterMessage } from '../../../protocols/cluster/index.js'
 
 export type Hello = ClusterMessage & { readonly kind: 'hello' }
 
-/** A member without copies, as far as its connection tells. */
+/** A connected member without replicas, as described by its handshake. */
 export interface MemberWithoutCopies {
   readonly peer: PeerId
   readonly hello: Hello
-  /** When it last sent its handshake. */
+  /** When the member last sent its handshake. */
   readonly sinceMs: number
 }
 
@@ -32,7 +32,9 @@ export interface Link {
   accepted: boolean
   /** Whether the peer has accepted this process as the original node, not as a process on a copy of its disk. */
   hasWelcomed: boolean
-  /** Whether the peer was refused as revoked or uninvited. Nothing that it sends on this connection counts any more. */
+  /**
+   * Whether the peer was rejected as revoked or uninvited. Nothing that it sends on this connection counts any more.
+   */
   isShutOut: boolean
 }
 

@@ -10,22 +10,22 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/repli
 import type { ChannelName, Effects, TransportReader } from '../../ports/index.js'
 
 /**
- * At most this many replication messages are sent per turn (pass of the main loop) to a peer that is still being
- * dialled. The rest are dropped; Raft groups resend their messages anyway. Without this limit, a restarted node would
- * first receive all the vote requests that a thousand groups had sent while it was down.
+ * At most this many replication messages are sent per turn to a peer that is still being dialled. The rest are dropped;
+ * Raft groups resend their messages anyway. Without this limit, a restarted node would first receive all the vote
+ * requests that a thousand groups had sent while it was down.
  */
 const WAITING_REPLICATION_MAX = 32
 
 /**
- * Requests and answers whose value is longer than this use a separate stream, so that other requests and answers do not
- * wait behind them.
+ * Requests and responses whose value is longer than this use a separate stream, so that other requests and responses do
+ * not wait behind them.
  */
 export const SMALL_VALUE_BYTES_MAX = 16 * 1024
 
-/** The two streams that carry requests and their answers. */
+/** The two streams that carry requests and their responses. */
 export type RequestChannel = Extract<ChannelName, 'kv' | 'values'>
 
-/** Tells which peers must not get everything, and which revocations they must know first (`EntryCheck`). */
+/** Tells which peers are untrusted or revoked, and which revocations a receiver must know first (`EntryCheck`). */
 interface Audience {
   readonly revokedEpoch: number
   isTrusted(peer: PeerId): boolean
@@ -45,10 +45,10 @@ class PeerBox {
    * undefined.
    */
   values: KvMessage[] | undefined
-  /** Whole frames. Usually undefined. */
+  /** Encoded pub/sub frames. Usually undefined. */
   pubsub: Bytes[] | undefined
 
-  /** Whether the box holds only answers to membership probes (`ack` or `nack`), to which the peer need not reply. */
+  /** Whether the box holds only responses to membership probes (`ack` or `nack`), to which the peer need not reply. */
   get isAnswer(): boolean {
     const count = this.cluster.length + this.replication.length + this.urgent.length + this.kv.length
     return (
@@ -59,7 +59,7 @@ class PeerBox {
     )
   }
 
-  /** The messages that an untrusted peer may get: none about keys. A revoked peer only learns why it is refused. */
+  /** The messages that an untrusted peer may get: none about keys. A revoked peer only learns why it is rejected. */
   censored(isRevoked: boolean): PeerBox {
     const box = new PeerBox()
     for (const message of this.cluster)
@@ -70,8 +70,8 @@ class PeerBox {
 }
 
 /**
- * Collects the messages of one turn (a pass of the node's main loop), and sends them when the turn ends: one frame per
- * peer and channel, or several if the messages are too large for one.
+ * Collects the messages of one turn, and sends them when the turn ends: one frame per peer and channel, or several if
+ * the messages are too large for one.
  */
 export class Outbox {
   readonly #transport: TransportReader
@@ -82,7 +82,7 @@ export class Outbox {
 
   /**
    * @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain
-   * answers to the peer's probes
+   * responses to the peer's probes
    */
   constructor(
     transport: TransportReader,

@@ -3,17 +3,17 @@ import type { PeerId } from '../../base/index.js'
 /** Requests are counted in periods of this many ms. */
 const PERIOD_MS = 250
 /**
- * How many costly requests from one cluster member are answered per period. That is enough, because a member asks for
- * the cluster map only once per change of the map, and operators ask one question at a time.
+ * How many costly requests from one cluster member are served per period. That is enough, because a member requests the
+ * cluster map only once per change of the map, and operators send one request at a time.
  */
 const MEMBER_REQUESTS_MAX = 32
 /** The lower limit for a peer that is not a member. A joining node needs only the cluster map and the member list. */
 const NON_MEMBER_REQUESTS_MAX = 4
 
 /**
- * Rate-limits the costly requests of each peer. One network frame can contain thousands of requests, and all answers
- * from one pass of the node's main loop are in memory at the same time. A request over the limit is ignored. To the
- * sender it looks like a lost message, and every costly request is repeated until it is answered.
+ * Rate-limits the costly requests of each peer. One network frame can contain thousands of requests, and all responses
+ * from one turn are in memory at the same time. A request over the limit is ignored. To the sender it looks like a lost
+ * message, and every costly request is retried until it gets a response.
  */
 export class RequestLimits {
   readonly #cluster: { isMember(peer: PeerId): boolean }
@@ -27,7 +27,7 @@ export class RequestLimits {
   /**
    * Counts a costly request.
    * @param account names the requests that are counted together
-   * @returns whether to answer it
+   * @returns whether to respond to it
    */
   allows(peer: PeerId, nowMs: number, account = ''): boolean {
     if (nowMs >= this.#periodEndsMs) {

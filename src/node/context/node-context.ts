@@ -32,8 +32,8 @@ export interface NodePorts {
   readonly scheduler: Scheduler
   readonly wallClock: WallClock
   /**
-   * The clock of the turns, read within and between them. It only times requests for reports, and no decision depends
-   * on it. Without it, a request that is answered in its first turn takes 0 ms.
+   * The monotonic clock in ms, read within and between turns. It only times requests for reports, and no decision
+   * depends on it. Without it, a request that is completed in its first turn takes 0 ms.
    */
   readonly stopwatch?: () => number
   readonly log: Logger
@@ -42,9 +42,9 @@ export interface NodePorts {
   /** Signs with this node's key, and checks other nodes' signatures. */
   readonly signatures: Signatures
   readonly newHasher: () => Hasher
-  /** Without it, scripts get an error. */
+  /** Runs clients' scripts. If undefined, scripts fail with an error. */
   readonly scripts?: ScriptEngine | undefined
-  /** This node's Redis connections that have a name, oldest first. They are only passed on to members that ask. */
+  /** This node's Redis connections that have a name, oldest first. They are only reported to members on request. */
   readonly namedClients?: () => Iterable<NamedClient>
   /** The node cannot continue: the process must exit and be restarted. */
   fatal(reason: string): void

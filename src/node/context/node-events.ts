@@ -8,7 +8,7 @@ import type { Hello } from '../connections/link.js'
  */
 export interface NodeEvents {
   /**
-   * Sends a message to another member, in one frame with the other messages from this pass of the main loop.
+   * Sends a message to another member, in one frame with the other messages from this turn.
    * @param isUrgent see `AddressedMessage.isUrgent`
    */
   sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
@@ -24,7 +24,10 @@ export interface NodeEvents {
    * `ReplicaSet.start` may now be able to create the replicas that were waiting for that.
    */
   replicasMayStart(): void
-  /** A name or address behind which a cluster may exist unseen, as text for operators. Undefined if there is none. */
+  /**
+   * A name or address that discovery has not searched yet and that may lead to an existing cluster, as text for
+   * operators. Undefined if there is none.
+   */
   unsearched(): string | undefined
   /** A peer of the same cluster has connected. */
   peerAccepted(peer: PeerId, hello: Hello): void

@@ -1,7 +1,7 @@
 import type { Bucket, BucketRange } from '../../base/index.js'
 import type { Damage } from '../../ports/index.js'
 
-/** The work that met a damaged record. */
+/** The kind of operation that detected a damaged record. */
 export type Finder = 'read' | 'write' | 'snapshot' | 'backup' | 'scrub' | 'disk'
 
 /** A record of a bucket. `key` is its record key (`src/core/kv/record-keys.ts`), without the bucket's prefix. */
@@ -10,14 +10,20 @@ export interface RecordName {
   readonly key: Uint8Array
 }
 
-/** What belongs in the place of a damaged record. `record` and `hole` are encoded as on the disk, for either side. */
+/**
+ * The result of fetching a replacement for a damaged record. `record` and `hole` are encoded as on the disk, for either
+ * side.
+ */
 export type Fetched =
   | { readonly kind: 'record'; readonly record: Uint8Array }
-  /** Every member has answered that it has no good copy. */
+  /** Every member has responded that it has no good copy. */
   | { readonly kind: 'lost'; readonly hole: Uint8Array }
   /** The record has been replaced since. The reader has to begin again with a newer state. */
   | { readonly kind: 'overwritten' }
-  /** Not known yet, for example because a member is silent. The repair goes on, and the reader may try again later. */
+  /**
+   * Not known yet, for example because a member is unresponsive. The repair continues, and the reader may try again
+   * later.
+   */
   | { readonly kind: 'unknown'; readonly reason: string }
 
 /** `changed`: the record was repaired or replaced, or has become a hole, so the reader tries again. */
@@ -25,30 +31,34 @@ export type RepairOutcome =
   | { readonly kind: 'changed' | 'lost' }
   | { readonly kind: 'unknown'; readonly reason: string }
 
-/** Since the process started. */
+/** Repair counters since the process started. */
 export interface RepairCounts {
   /** Damaged records that were found. */
   readonly found: number
-  /** Those that were replaced by a good copy. */
+  /** Damaged records that were replaced by an intact copy. */
   readonly repaired: number
-  /** Bytes of records that other nodes have sent for that. */
+  /** Bytes of records that other nodes have sent for repairs. */
   readonly fetchedBytes: number
   /** Records that turned out to have no good copy. */
   readonly lost: number
 }
 
-/** Where everything reports a damaged record of a bucket (`../repair/DESIGN.md`). `Repairs` implements it. */
+/**
+ * Receives reports of damaged records in buckets, and repairs them (`../repair/DESIGN.md`). `Repairs` implements it.
+ */
 export interface RecordRepairs {
   readonly counts: RepairCounts
-  /** Has the present record checked and repaired. Reporting a record twice, or one that is intact, does no harm. */
+  /**
+   * Schedules a check and repair of the current record. Reporting a record twice, or one that is intact, does no harm.
+   */
   found(bucket: Bucket, key: Uint8Array, reason: string, finder: Finder): void
   /**
-   * Does the same, and gets the record for a reader of a frozen state. Calls `done` once, within a few seconds and
-   * never before this call returns. May be called between turns. Calls that are made together share their messages.
+   * Like `found`, but also fetches the record for a reader of a frozen state. Calls `done` once, within a few seconds
+   * and never before this call returns. May be called between turns. Calls that are made together share their messages.
    * @param damage what the reader got. A hole is passed as `bytes`, as `RangeReader` does
    */
   readonly fetch: (damage: Damage, finder: Finder, done: (fetched: Fetched) => void) => void
-  /** Like `fetch`, for a reader of the present state. */
+  /** Like `fetch`, for a reader of the current state. */
   repair(record: RecordName, reason: string, finder: Finder, done: (outcome: RepairOutcome) => void): void
   /** Whether any record is being repaired. */
   readonly isBusy: boolean

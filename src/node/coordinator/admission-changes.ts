@@ -6,7 +6,7 @@ import type { AdmissionChange, CallOptions, ChangeCallback } from '../../ports/i
 import { changeAndSee } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
-/** This node, and the nodes that it lists, also dead ones and those without copies. */
+/** This node and all nodes that it knows of, including dead ones and members without replicas. */
 interface Peers {
   readonly self: PeerId
   readonly known: { members(): ReadonlyArray<{ readonly name: string; readonly peer: string }> }

@@ -29,7 +29,7 @@ export class ChangeProblems {
   readonly #fullDisks: FullDisks
 
   /**
-   * @param unusable copies of partitions that were recently reported as unusable (for example, unreadable) although
+   * @param unusable replicas of partitions that were recently reported as unusable (for example, unreadable) although
    * their members were running
    */
   constructor(reports: MasterReports, attendance: Attendance, unusable: RecentCopies, fullDisks: FullDisks) {
@@ -82,9 +82,9 @@ export class ChangeProblems {
   }
 
   /**
-   * Finds a partition that cannot move off `member` because too few of `others` can hold a usable copy of it. Returns
-   * undefined if there is none.
-   * @param isFull whether a member's disk has no free space for a new copy
+   * Finds a partition that cannot move off `member` because too few of `others` can hold a usable replica of it.
+   * Returns undefined if there is none.
+   * @param isFull whether a member's disk has no free space for a new replica
    */
   #withoutSuccessor(
     map: ClusterMap,
@@ -113,7 +113,7 @@ export class ChangeProblems {
   /**
    * Whether a leaving member has to stay because its replicas cannot move. This is the case if:
    * - too few other members are present or expected back,
-   * - too few of those members can hold a usable copy of one of its partitions,
+   * - too few of those members can hold a usable replica of one of its partitions,
    * - one of its partitions has lost its quorum permanently, or
    * - the configuration file places replicas on it. That placement can change after the member began to leave: a node
    *   may be started with a new file, or a plan (a change of the number of partitions) may be cancelled.
@@ -174,7 +174,7 @@ export class ChangeProblems {
   /**
    * Which group would have no quorum if this peer were shut out, and what to do about that. Undefined if all keep
    * theirs.
-   * @param isRunning false also if the voter's copy waits for a repair, which may need the peer's copy
+   * @param isRunning false also if the voter's replica waits for a repair, which may need the peer's replica
    */
   ofRevocation(
     map: ClusterMap,
@@ -187,7 +187,7 @@ export class ChangeProblems {
     const groups = [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].flatMap(
       ({ id, replicas }, at) => {
         const report = this.#reports.of(id)
-        // A voter that runs is of no use if it does not answer its master, or has lost its state.
+        // A voter that runs is unusable if it does not respond to its master, or has lost its state.
         const isAbsent = (voter: MemberId): boolean =>
           voter !== member.id && (!isRunning(voter, id) || report?.unavailable?.includes(voter) === true)
         const present =
@@ -208,9 +208,9 @@ export class ChangeProblems {
   }
 
   /**
-   * Why the number of partitions cannot change now, or undefined if it can. The plan that carries out such a change
-   * waits for every partition. A partition without a quorum would block the plan, and even its cancellation, until
-   * absent members return.
+   * Why the number of partitions cannot change now, or undefined if it can. The plan that executes such a change waits
+   * for every partition. A partition without a quorum would block the plan, and even its cancellation, until absent
+   * members return.
    */
   ofScale(map: ClusterMap): string | undefined {
     const stuck = map.partitions.find((partition) => this.isWithoutQuorum(partition))

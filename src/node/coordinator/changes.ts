@@ -17,7 +17,7 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 
 /**
  * If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request
- * repeats it.
+ * retries it.
  */
 const FORGET_MS = 10_000
 /**
@@ -45,7 +45,7 @@ const ASKABLE: ReadonlyArray<MapCommand['kind']> = [
 
 export type Refused = Extract<ChangeOutcome, { readonly kind: 'refused' }>
 
-/** The outcome of a change that a client asked for. */
+/** The outcome of a change that a client requested. */
 export type ChangeAnswer =
   | Exclude<ChangeOutcome, { kind: 'not-coordinator' }>
   | {
@@ -54,7 +54,7 @@ export type ChangeAnswer =
       readonly unchanged: boolean
     }
   | {
-      /** The client's rights have ended while it waited. */
+      /** The client's credential was invalidated while the request was pending. */
       readonly kind: 'lapsed'
       readonly detail: KvErrorDetail
     }
@@ -63,21 +63,21 @@ export type ChangeAnswer =
 export interface ChangeReview {
   /**
    * Whether the outcome of a change depends on facts that will be known in a moment. The coordinator then does not
-   * answer yet, and the node that sent the request repeats it.
+   * respond yet, and the node that sent the request retries it.
    */
   isOpen(map: ClusterMap, command: MapCommand, nowMs: number): boolean
   /**
    * Called if a recovery is requested on a node that is not the coordinator. (In a recovery, Raft groups that have lost
-   * their quorum continue from the remaining copies.) This node may have to begin the recovery itself, because there
+   * their quorum continue from the remaining replicas.) This node may have to begin the recovery itself, because there
    * may be no coordinator.
    * @returns why the recovery is impossible, or undefined if this node knows of no reason
    */
   recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined
-  /** Why the coordinator refuses a change that the map would allow, or undefined if there is no objection. */
+  /** Why the coordinator rejects a change that the map would allow, or undefined if there is no objection. */
   objection(map: ClusterMap, command: MapCommand): string | undefined
   /**
    * Completes a command with details that only the coordinator knows. Returns the complete command, or why the
-   * coordinator refuses it.
+   * coordinator rejects it.
    */
   complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused
   /**
@@ -118,8 +118,8 @@ const timedOut = ({ command, isSent }: Change): ChangeAnswer => ({
 
 /**
  * Changes of the map that operators request, for example that a member leaves. Any node passes a request on to the
- * coordinator, which answers once the change is committed. Changes are idempotent, so a request is repeated until there
- * is an answer.
+ * coordinator, which responds once the change is committed. Changes are idempotent, so a request is retried until there
+ * is a response.
  */
 export class Changes {
   readonly #node: ClusterContext
@@ -131,7 +131,7 @@ export class Changes {
    * each round of `#asked`.
    */
   #proposed: Proposed[] = []
-  /** The map in which `#noteMade` has last looked for them. */
+  /** The epoch of the map in which `#noteMade` last looked for the proposed changes. */
   #notedEpoch: number | undefined
 
   constructor(node: ClusterContext, calls: Calls, review: ChangeReview, random: Prng) {
@@ -147,8 +147,8 @@ export class Changes {
   }
 
   /**
-   * Number of unanswered changes: those that clients of this node have asked for, plus those that this node has
-   * proposed as the coordinator.
+   * Number of pending changes: those that clients of this node have requested, plus those that this node has proposed
+   * as the coordinator.
    */
   get count(): number {
     return this.#asked.count + this.#proposed.length
@@ -158,7 +158,7 @@ export class Changes {
     return this.count > 0 ? this.#asked.nextRoundMs : Infinity
   }
 
-  /** A client of this node asks for a change. @param answer called once */
+  /** A client of this node requests a change. @param answer called once */
   ask(
     command: MapCommand,
     { timeoutMs, requester }: CallOptions,
@@ -189,8 +189,8 @@ export class Changes {
     { id, command, revokedEpoch }: ClusterMessage & { readonly kind: 'change-request' },
     nowMs: number
   ): void {
-    // The client may be one whose rights have ended. Its node learns of that by gossip, and judges it again before it
-    // repeats the request.
+    // The client's credential may have been revoked. Its node learns of that by gossip, and checks the credential again
+    // before it retries.
     if ((revokedEpoch ?? 0) < (this.#node.cluster.map?.revokedEpoch ?? 0)) return
     const outcome = this.#consider(from, id, command, nowMs)
     if (outcome !== undefined) this.#reply(from, id, outcome)
@@ -201,7 +201,10 @@ export class Changes {
     this.#asked.tick(nowMs)
   }
 
-  /** By the next round the map may hide a change: a cancelled plan may have ended, and another one begun. */
+  /**
+   * Marks the proposals that the map shows as applied. By the next round the map may hide a change: a cancelled plan
+   * may have ended, and another one begun.
+   */
   #noteMade(): void {
     const map = this.#node.replicas.coordinatorMap
     if (map === undefined || map.epoch === this.#notedEpoch) return
@@ -226,8 +229,8 @@ export class Changes {
   }
 
   /**
-   * The answer if the client's rights have ended. An administrator may revoke its own token. The new map then arrives
-   * before the coordinator's answer.
+   * The result if the client's credential was invalidated. An administrator may revoke its own token. The new map then
+   * arrives before the coordinator's response.
    */
   #lapsed({ command, requester, isSent }: Change): ChangeAnswer | undefined {
     const detail = requester?.lapse?.()
@@ -263,7 +266,7 @@ export class Changes {
   }
 
   /**
-   * If this node is the coordinator, proposes or refuses a requested change. Returns the outcome, or undefined if it is
+   * If this node is the coordinator, proposes or rejects a requested change. Returns the outcome, or undefined if it is
    * not known yet.
    */
   #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
@@ -292,7 +295,7 @@ export class Changes {
     const objection = outcome === 'changed' ? this.#review.objection(map, complete) : undefined
     if (objection !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: objection }
     // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
-    // may earlier have asked for another number by editing a node's configuration file. If that edit has not taken
+    // may earlier have requested another number by editing a node's configuration file. If that edit has not taken
     // effect yet, the recorded command overrules it.
     const requests =
       command.kind === 'scale'
@@ -321,8 +324,8 @@ export class Changes {
   }
 
   /**
-   * Answers the requests that are decided. The coordinator's map contains committed changes only, and so shows whether
-   * a proposed change was made.
+   * Responds to the requests that are decided. The coordinator's map contains committed changes only, and so shows
+   * whether a proposed change was made.
    */
   #settle(nowMs: number): void {
     const map = this.#node.replicas.coordinatorMap

@@ -7,10 +7,10 @@ import type { ClusterVersions } from '../cluster/cluster-versions.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
-/** How often the coordinator checks whether the cluster version can rise, and repeats its questions, in ms. */
+/** How often the coordinator checks whether the cluster version can rise, and repeats its requests, in ms. */
 const CHECK_EVERY_MS = 500
 /**
- * The most members that are asked at one time. In a large cluster each question may open a connection, and one silent
+ * The most members that are queried at one time. In a large cluster each request may open a connection, and one silent
  * member blocks all anyway.
  */
 const ASKED_MAX = 16
@@ -18,7 +18,7 @@ const ASKED_MAX = 16
 type ClusterVersionReply = Extract<ClusterMessage, { readonly kind: 'cluster-version-reply' }>
 
 /**
- * Raises the cluster version, if this node is the coordinator, and answers the coordinator otherwise
+ * Raises the cluster version, if this node is the coordinator, and responds to the coordinator otherwise
  * (`src/core/cluster-map/DESIGN.md`, "Cluster versions"). There are three steps: all members run a release that knows
  * the next cluster version; all promise on their disks never to run an older one; the map gets the cluster version.
  * Nothing is sent or kept once the cluster has the cluster version that this release knows.
@@ -28,8 +28,8 @@ export class ClusterVersionRaiser {
   readonly #relay: MessageRelay
   readonly #clusterVersions: ClusterVersions
   /**
-   * The last answer of each member. A promise holds for good, but what a member knows holds only for the process that
-   * said it.
+   * The last response of each member. A promise holds permanently, but what a member knows holds only for the process
+   * that said it.
    */
   readonly #answers = new Map<PeerId, ClusterVersionReply & { readonly generation: Generation | undefined }>()
   #checkAtMs = Infinity
@@ -46,7 +46,7 @@ export class ClusterVersionRaiser {
     return this.#checkAtMs
   }
 
-  /** Answers a member's question, after the promise that it asks for is durable. */
+  /** Responds to a member's request, after the promise that it demands is durable. */
   #request(from: PeerId, promise: number): void {
     const { commit } = this.#node
     const answer = (): void => {
@@ -92,7 +92,7 @@ export class ClusterVersionRaiser {
         { kind: 'cluster-version-request', promise }
       )
     }
-    // A promise cannot be taken back. So none is asked for while the upgrade may still be given up.
+    // A promise cannot be withdrawn, so none is requested while the upgrade may still be rolled back.
     const doubtful = lacking.filter(({ id, peer }) => (this.#knownBy(id, peer) ?? 0) < clusterVersion)
     if (doubtful.length > 0) {
       if (doubtful.every(({ id }) => health.isRunning(id) && this.#clusterVersions.knownBy(id) === undefined))
@@ -106,7 +106,7 @@ export class ClusterVersionRaiser {
   }
 
   /**
-   * The cluster version that a member's running process knows, from its handshake or its answer. Undefined if it has
+   * The cluster version that a member's running process knows, from its handshake or its response. Undefined if it has
    * given neither, or is not running.
    */
   #knownBy(member: MemberId, peer: PeerId): number | undefined {

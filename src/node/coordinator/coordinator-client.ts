@@ -11,8 +11,8 @@ import type { ChangeAnswer, Changes } from './changes.js'
 import { planReport } from './plan-report.js'
 
 /**
- * This node forwards a new node's request for admission to the coordinator, and waits this many ms for the answer. The
- * new node repeats its request every second.
+ * This node forwards a new node's request for admission to the coordinator, and waits this many ms for the response.
+ * The new node repeats its request every second.
  */
 const ADMIT_MS = 900
 /**
@@ -21,7 +21,7 @@ const ADMIT_MS = 900
  */
 const ADMISSIONS_MAX = 32
 
-/** Otherwise a revoked administrator could undo its revocation, at a node that was cut off when that was made. */
+/** Otherwise a revoked administrator could undo its revocation, at a node that was isolated when that was made. */
 const NOT_BY_TOKEN: KvErrorDetail = {
   code: 'change_refused',
   reason:
@@ -30,7 +30,7 @@ const NOT_BY_TOKEN: KvErrorDetail = {
 
 /**
  * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that
- * replicates the cluster map). A request either changes the cluster, or asks about a plan (a change of the number of
+ * replicates the cluster map). A request either changes the cluster, or queries a plan (a change of the number of
  * partitions).
  */
 export class CoordinatorClient {
@@ -39,7 +39,7 @@ export class CoordinatorClient {
   readonly #questions: CoordinatorQuestion<'plan'>
   readonly #generation: Generation
   #exitRequestCount = 0
-  /** The coordinator gives all its clients of one turn the same answer, so they share the report. */
+  /** The coordinator gives all its clients of one turn the same response, so they share the report. */
   readonly #reportOf = memoized(({ plan }: Answered<'plan'>) => {
     const { map } = this.#node.cluster
     assert(map !== undefined, 'only a node with a map asks for the plan')
@@ -98,8 +98,8 @@ export class CoordinatorClient {
   }
 
   /**
-   * Declares members permanently lost. Raft groups that have no quorum without them continue from the remaining copies
-   * (`NodeApi.recover`).
+   * Declares members permanently lost. Raft groups that have no quorum without them continue from the remaining
+   * replicas (`NodeApi.recover`).
    */
   recover(names: readonly string[], options: CallOptions, nowMs: number, answer: ChangeCallback): void {
     const { map } = this.#node.cluster
@@ -169,7 +169,7 @@ export class CoordinatorClient {
     })
   }
 
-  /** Requests any change that clients may ask for. */
+  /** Requests any change that clients may request. */
   change(command: MapCommand, options: CallOptions, nowMs: number, answer: ChangeCallback): void {
     if (this.#node.cluster.map === undefined) answer(NO_CLUSTER)
     else
@@ -179,7 +179,7 @@ export class CoordinatorClient {
   }
 
   /**
-   * Asks for the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that
+   * Requests the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that
    * number.
    */
   plan(partitionCount: number | undefined, options: CallOptions, nowMs: number, answer: PlanCallback): void {
@@ -217,7 +217,7 @@ export class CoordinatorClient {
 
   /**
    * Whether this node is not a member yet, and all members are gone. A recovery is impossible then, because this node
-   * has no copies.
+   * has no replicas.
    */
   get #isWithoutMembers(): boolean {
     const {
@@ -227,7 +227,7 @@ export class CoordinatorClient {
     return selfMember === undefined && map?.members.every(({ id }) => !health.isPresent(id)) === true
   }
 
-  /** Why the coordinator has not answered, as text for operators. */
+  /** Why the coordinator has not responded, as text for operators. */
   #noAnswerReason(member: MapMember | undefined): string {
     const { health } = this.#node
     const absent = health.absentMapVoters

@@ -16,9 +16,9 @@ import type { ToleranceView } from './tolerance.js'
 type PlanAnswer = Answered<'plan'> | undefined
 
 /**
- * Answers the questions that clients and other nodes ask the coordinator: whether a change to the cluster map is
- * allowed, which nodes are admitted, and what a plan (a change of the number of partitions) would do. The coordinator
- * is the leader of the Raft group that replicates the cluster map.
+ * Handles the requests of clients and other nodes to the coordinator: whether a change to the cluster map is allowed,
+ * which nodes are admitted, and what a plan (a change of the number of partitions) would do. The coordinator is the
+ * leader of the Raft group that replicates the cluster map.
  */
 export class CoordinatorService implements ChangeReview {
   readonly #node: ClusterContext
@@ -77,7 +77,7 @@ export class CoordinatorService implements ChangeReview {
       : undefined
   }
 
-  /** Completes a command with details that only the coordinator knows, or refuses the command. */
+  /** Completes a command with details that only the coordinator knows, or rejects the command. */
   complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused {
     const { health } = this.#node
     switch (command.kind) {
@@ -118,8 +118,8 @@ export class CoordinatorService implements ChangeReview {
       }
       case 'leave':
         if (health.isPresent(command.member)) return command
-        // `generation` is set if the member asks to leave because its process is being stopped. Do not declare such a
-        // member lost: it may have the newest copies, and a disk that hangs may work again later.
+        // `generation` is set if the member requests to leave because its process is being stopped. Do not declare such
+        // a member lost: it may have the newest replicas, and a disk that hangs may work again later.
         if (command.generation !== undefined)
           return {
             kind: 'refused',
@@ -136,7 +136,7 @@ export class CoordinatorService implements ChangeReview {
     logReplaced(this.#node.log, map, requests)
   }
 
-  /** How to answer a peer that asks to be admitted. */
+  /** Decides on a peer's request for admission. */
   admissionOf(map: ClusterMap, joining: Joining, nowMs: number): Admission {
     return admissionOf(map, joining, (member) => this.#presenceOf(map, member, nowMs), this.#replaceAfterMs)
   }
@@ -154,8 +154,8 @@ export class CoordinatorService implements ChangeReview {
   }
 
   /**
-   * All who ask in one turn get the same answer. Undefined if this node is not the coordinator.
-   * @param partitionCount asks what a plan for that many partitions would do. If undefined, the question is about the
+   * Handles a plan request. All requests of one turn share the response. Undefined if this node is not the coordinator.
+   * @param partitionCount requests a preview of a plan for that many partitions. If undefined, the request is about the
    * current or last plan.
    */
   planAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer {
@@ -177,9 +177,7 @@ export class CoordinatorService implements ChangeReview {
     return { plan, tolerance: failureTolerance(view) ?? 0, ...(neededZones.length === 0 ? {} : { neededZones }) }
   }
 
-  /**
-   * What may fail follows from the reports that the partitions' leaders send to the coordinator.
-   */
+  /** The failure tolerance is computed from the reports that the partitions' leaders send to the coordinator. */
   #toleranceView(map: ClusterMap, nowMs: number): ToleranceView {
     const { replicas, health, routes } = this.#node
     return {

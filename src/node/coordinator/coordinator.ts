@@ -51,8 +51,8 @@ const CLEANUP_MEMBER_COUNT = (MAP_MEMBER_COUNT_MAX * 3) / 4
 const REMOVALS_MAX = 16
 
 /**
- * No replicas move for this many ms after a member was asked to leave. Otherwise its replicas could move to another
- * member that is asked to leave right afterwards.
+ * No replicas move for this many ms after a member was told to leave. Otherwise its replicas could move to another
+ * member that is told to leave right afterwards.
  */
 const LEAVING_PAUSE_MS = 1000
 /**
@@ -62,12 +62,12 @@ const LEAVING_PAUSE_MS = 1000
 const REPORT_WAIT_MS = 5000
 
 /**
- * Decides which members should hold each partition's replicas: the desired placement in the cluster map
- * (`DESIGN.md`, "How copies move"). It replaces members that have been gone for a long time, moves all replicas off
- * members that leave, and keeps up to five voters in the system partition (the Raft group that replicates the map). It
- * moves no data itself: each partition's master carries out the placement in safe steps, and reports each step. The
- * failure detector can cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only
- * the one on the system partition's master proposes changes.
+ * Decides which members should hold each partition's replicas: the desired placement in the cluster map (`DESIGN.md`,
+ * "How replicas move"). It replaces members that have been gone for a long time, moves all replicas off members that
+ * leave, and keeps up to five voters in the system partition (the Raft group that replicates the map). It moves no data
+ * itself: each partition's master executes the placement in safe steps, and reports each step. The failure detector can
+ * cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only the one on the system
+ * partition's master proposes changes.
  *
  * Vocabulary of this folder:
  * - A member is *awaited* if it is present or expected back (`Attendance`).
@@ -88,7 +88,7 @@ export class Coordinator {
   readonly #attendance: Attendance
   /**
    * Leaving members that no desired placement contains any more, and the epoch (version) of the map in which this was
-   * first seen. Empty while another node coordinates, because that node may place copies on them again.
+   * first seen. Empty while another node coordinates, because that node may place replicas on them again.
    */
   readonly #undesiredSince = new Map<MemberId, Epoch>()
   /**
@@ -205,7 +205,7 @@ export class Coordinator {
     const map = this.#node.replicas.coordinatorMap
     this.#isCoordinating = map !== undefined
     if (map === undefined) {
-      // `clear` allocates a table each time, and this runs in every main-loop pass.
+      // `clear` allocates a table each time, and this runs in every turn.
       if (this.#undesiredSince.size > 0) this.#undesiredSince.clear()
       this.#trackAbsences(nowMs)
       return
@@ -228,9 +228,9 @@ export class Coordinator {
   }
 
   /**
-   * Whether a leaving member may be removed from the map now. A member that asked to leave while shutting down may only
-   * be removed while the process that asked is still running. Once that process has exited, the request is void, and
-   * the member stays (`Departures`).
+   * Whether a leaving member may be removed from the map now. A member that requested to leave while shutting down may
+   * only be removed while the requesting process is still running. Once that process has exited, the request is void,
+   * and the member stays (`Departures`).
    */
   #mayRemove(map: ClusterMap, member: MemberId): boolean {
     const { health } = this.#node
@@ -335,8 +335,8 @@ export class Coordinator {
   }
 
   /**
-   * Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no
-   * use.
+   * Whether a group's member should be replaced although it runs: the master does not reach it, or its replica is
+   * unusable.
    */
   #isUseless(placement: GroupPlacement, member: MemberId): boolean {
     return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true
@@ -396,7 +396,7 @@ export class Coordinator {
   }
 
   /**
-   * Whether a voter of the system partition is leaving, while a member that would take over from it does not answer.
+   * Whether a voter of the system partition is leaving, while a member that would take over from it does not respond.
    * Either that member returns, or the leaving voter has to stay (`ChangeProblems.isNeeded`). Both outcomes leave the
    * system partition with three voters, so it must not be reduced to one voter in the meantime.
    */
@@ -465,7 +465,7 @@ export class Coordinator {
   }
 
   /**
-   * How many partitions lack copies (`missing-copies.ts`). The result is cached, because every new node asks several
+   * How many partitions lack replicas (`missing-copies.ts`). The result is cached, because every new node polls several
    * times a second, and counting takes as long as a check of the placement.
    */
   missingCopies(map: ClusterMap, nowMs: number): number {
@@ -505,7 +505,7 @@ export class Coordinator {
 
   /**
    * Like `missingCopies`, without the cache.
-   * @param unconfirmed members that may be about to stop for good. Their partitions count too
+   * @param unconfirmed members that may be about to stop permanently. Their partitions count too
    */
   countMissing(map: ClusterMap, nowMs: number, unconfirmed: ReadonlySet<MemberId>): number {
     const repairs =

@@ -25,22 +25,22 @@ import type { CopyPlacement } from './scaling.js'
 import type { Setbacks } from './setbacks.js'
 
 /**
- * Some placement changes create no new copy (replica), for example a change of the preferred master (the member that
- * should be the Raft leader). One call of `placeCopies` returns at most this many of them. Changes to small partitions
- * are not counted.
+ * Some placement changes create no new replica, for example a change of the preferred master (the member that should be
+ * the Raft leader). One call of `placeCopies` returns at most this many of them. Changes to small partitions are not
+ * counted.
  */
 const LARGE_CHANGES_MAX = 8
 
 const NO_ROLES: GroupRoles = { voters: [], learners: [] }
 
-/** The replicas, with the first that is among `leaders` in front. */
+/** Moves the first replica that is among `leaders` to the front. */
 function withFirstOf(replicas: readonly MemberId[], leaders: readonly MemberId[]): readonly MemberId[] {
   const first = replicas.find((member) => leaders.includes(member))
   return first === undefined ? replicas : [first, ...replicas.filter((member) => member !== first)]
 }
 
 /**
- * A copy that is of no use although its member runs, for example because the copy cannot be read
+ * A replica that is unusable although its member runs, for example because the replica cannot be read
  * (`GroupPlacement.unusable`).
  */
 export interface UnusableCopy {
@@ -48,17 +48,14 @@ export interface UnusableCopy {
   readonly member: MemberId
 }
 
-/**
- * Members that are present (not known to be down), but might never finish receiving a new copy (replica) of any
- * partition.
- */
+/** Members that are present (not known to be down), but might never finish receiving a new replica of any partition. */
 interface UnfitMembers {
   readonly all: readonly MemberId[]
-  /** The members in `all` whose disks are full now, or that keep coming and going. */
+  /** The members in `all` whose disks are full now, or that are flapping. */
   readonly unsteady: readonly MemberId[]
 }
 
-/** The parts of the coordinator that the placement of copies depends on. */
+/** The parts of the coordinator that the placement of replicas depends on. */
 export interface CopyPlacerParts {
   readonly reports: MasterReports
   readonly attendance: Attendance
@@ -67,14 +64,14 @@ export interface CopyPlacerParts {
   readonly unusable: Setbacks<UnusableCopy>
   readonly fullDisks: FullDisks
   /**
-   * Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no
-   * use.
+   * Whether a group's member should be replaced although it runs: the master does not reach it, or its replica is
+   * unusable.
    */
   isUseless(placement: GroupPlacement, member: MemberId): boolean
 }
 
 /**
- * Chooses the members that should hold each partition's replicas: replaces missing copies, and balances replicas and
+ * Chooses the members that should hold each partition's replicas: replaces missing replicas, and balances replicas and
  * preferred masters. It only computes changes of the desired placement. The `Coordinator` decides when to propose them.
  */
 export class CopyPlacer implements CopyPlacement {
@@ -120,8 +117,8 @@ export class CopyPlacer implements CopyPlacement {
   /**
    * The next changes of the desired placement. In the lists and maps here, partitions are referred to by their index in
    * `partitions`.
-   * @param how `repair` only replaces missing copies, as far as the limits on concurrent moves allow. `repair-all` does
-   * the same, but ignores those limits. `balance` repairs and balances.
+   * @param how `repair` only replaces missing replicas, as far as the limits on concurrent moves allow. `repair-all`
+   * does the same, but ignores those limits. `balance` repairs and balances.
    */
   placeCopies(
     map: ClusterMap,
@@ -139,7 +136,7 @@ export class CopyPlacer implements CopyPlacement {
     const attainable = partitions.map((partition, index) =>
       this.#attainable(map, partition, avoided[index] ?? [], nowMs)
     )
-    // `current` omits voters that the master cannot reach and copies for which a disk has no free space, so that
+    // `current` omits voters that the master cannot reach and replicas for which a disk has no free space, so that
     // `nextMoves` replaces them. If there is no replacement, the partition keeps them.
     const surplus = this.#surplus(map, present)
     const current = partitions.map((partition, index) =>
@@ -189,12 +186,13 @@ export class CopyPlacer implements CopyPlacement {
         preferredZone,
         avoids
       })
-    // When it balances, `nextMoves` may choose an avoided member for a missing copy and then drop that move, so the
-    // copy stays missing. A pure repair never chooses such a member. So if any member is avoided, repairs come first.
+    // When it balances, `nextMoves` may choose an avoided member for a missing replica and then drop that move, so the
+    // replica stays missing. A pure repair never chooses such a member. So if any member is avoided, repairs come
+    // first.
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
     const moves = repairs.length > 0 ? repairs : movesOf(how !== 'balance' || isPair)
     const moved = new Map(moves.map(({ partition, to }) => [partition, to]))
-    // A member that cannot get its copy stays in the placement until a move replaces it, even if other moves have to
+    // A member that cannot get its replica stays in the placement until a move replaces it, even if other moves have to
     // finish first. Dropping the member earlier could leave two desired replicas, of which only one votes. The master
     // would then take the vote away from a working replica.
     const awaitsTurn = (index: number): boolean => {
@@ -253,8 +251,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns a function that checks a placement before it is proposed. The function finds a member whose new copy would
-   * probably never be complete. If the placement were proposed anyway, that copy would be withdrawn immediately.
+   * Returns a function that checks a placement before it is proposed. The function finds a member whose new replica
+   * would probably never be complete. If the placement were proposed anyway, that replica would be withdrawn
+   * immediately.
    */
   takeBackCheck(
     map: ClusterMap,
@@ -271,7 +270,7 @@ export class CopyPlacer implements CopyPlacement {
     }
   }
 
-  /** Whether a new copy on a member would probably never be complete. */
+  /** Whether a new replica on a member would probably never be complete. */
   #isHopeless({ id }: MapPartition, member: MemberId, avoided: readonly MemberId[]): boolean {
     if (!avoided.includes(member)) return false
     const placement = this.#reports.of(id)
@@ -284,7 +283,7 @@ export class CopyPlacer implements CopyPlacement {
     )
   }
 
-  /** The members whose copies of a partition were of no use lately. */
+  /** The members whose replicas of a partition were unusable lately. */
   #unusableOn(id: PartitionId): readonly MemberId[] {
     return this.#parts.unusable.current.flatMap(({ partition, member }) => (partition === id ? [member] : []))
   }
@@ -292,7 +291,7 @@ export class CopyPlacer implements CopyPlacement {
   /** The members to avoid for every partition. */
   #unfit(present: readonly MemberId[]): UnfitMembers {
     const { fullDisks, unusable } = this.#parts
-    // The disk may be the reason, and fail for other partitions too.
+    // An unusable replica may be due to the member's disk, which could fail for other partitions too.
     const failing = unusable.current.map(({ member }) => member)
     const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#attendance.isFlapping(member))
     return {
@@ -303,7 +302,7 @@ export class CopyPlacer implements CopyPlacement {
     }
   }
 
-  /** Leaves out moves that would bring too many copies at once to a member whose disk was full before. */
+  /** Leaves out moves that would bring too many replicas at once to a member whose disk was full before. */
   #limitTrials(commands: readonly MapCommand[]): readonly MapCommand[] {
     const counts = new Map<MemberId, number>()
     return commands.filter((command) => {
@@ -317,9 +316,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Present members that get no new copy of a partition because that copy might never be complete: their disks are
-   * nearly full or cannot be read, the partition's master does not reach them, or they keep coming and going. If that
-   * leaves too few members for all copies, the list is narrowed in steps until enough are left: first to the `unsteady`
+   * Present members that get no new replica of a partition because that replica might never be complete: their disks
+   * are nearly full or cannot be read, the partition's master does not reach them, or they are flapping. If that leaves
+   * too few members for all replicas, the list is narrowed in steps until enough are left: first to the `unsteady`
    * members, then to the unsteady members that do not have the partition's data yet, and finally to an empty list.
    */
   #avoided(
@@ -393,7 +392,7 @@ export class CopyPlacer implements CopyPlacement {
   /**
    * A partition's desired replicas, without new ones that would probably never be complete: those on members that are
    * not expected back, whose disks are nearly full, or that the master does not reach. A voter that waits for a
-   * snapshot on a full disk is left out too. Otherwise the move would never end, because the old copy is kept until
+   * snapshot on a full disk is left out too. Otherwise the move would never end, because the old replica is kept until
    * that voter has its data.
    */
   #attainable(
@@ -417,9 +416,9 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * The next moves if the configuration file determines where replicas are. A member that was absent at the end of the
-   * last plan (a change of the number of partitions) gets its copies once it is present. If all members that the file
-   * names for a partition were absent at that time, other members hold the partition's copies. The copies stay there
-   * until enough of the named members are present to take them all over.
+   * last plan (a change of the number of partitions) gets its replicas once it is present. If all members that the file
+   * names for a partition were absent at that time, other members hold the partition's replicas. The replicas stay
+   * there until enough of the named members are present to take them all over.
    */
   completeGroups(map: ClusterMap): MapCommand[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
@@ -443,7 +442,7 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * For each member whose disk has been full for too long, the partitions whose copies should move to other members.
+   * For each member whose disk has been full for too long, the partitions whose replicas should move to other members.
    * The largest are chosen.
    */
   #surplus(map: ClusterMap, present: readonly MemberId[]): ReadonlyMap<MemberId, ReadonlySet<PartitionId>> {
@@ -463,7 +462,7 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * Whether a member should be replaced although the group already has its desired voters and learners: the partition's
-   * master does not reach the member, its copy is of no use, or its disk is full. False if there are too few other
+   * master does not reach the member, its replica is unusable, or its disk is full. False if there are too few other
    * members to replace it (see `#avoided`).
    */
   #isToBeReplaced(
@@ -477,7 +476,7 @@ export class CopyPlacer implements CopyPlacement {
     return surplus.get(member)?.has(id) === true || this.#parts.isUseless(placement, member)
   }
 
-  /** Whether a command changes the placement of a partition that is not small, and makes no new copy of it. */
+  /** Whether a command changes the placement of a partition that is not small, and makes no new replica of it. */
   #isLargeWithoutCopy(command: MapCommand): boolean {
     return (
       command.kind === 'place' &&
@@ -522,8 +521,8 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * Returns a function that tells whether all the given partitions may now begin to move to the given members. The
-   * function counts the moves under way, and those that it has allowed in earlier calls. A change that makes no new
-   * copy counts like the move of a small partition.
+   * function counts the moves in progress, and those that it has allowed in earlier calls. A change that makes no new
+   * replica counts like the move of a small partition.
    */
   throttle(
     map: ClusterMap,

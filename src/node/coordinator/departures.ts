@@ -7,7 +7,7 @@ import type { Coordinator } from './coordinator.js'
 /** Milliseconds between two checks. */
 const CHECK_EVERY_MS = 500
 /**
- * If a member that asked to leave is absent, the coordinator (the node that decides on placement) assumes that the
+ * If a member that requested to leave is absent, the coordinator (the node that decides on placement) assumes that the
  * member's process has exited. A new coordinator waits this many ms before assuming so: if its own process has just
  * started, it might not have heard from the member yet.
  */
@@ -15,7 +15,8 @@ const SETTLE_MS = 2000
 
 /**
  * Cancels requests to leave the cluster, so that the member stays. This happens in two cases:
- * - A member's process asked to leave because it was shutting down, but exited before the member had been removed from
+ * - A member's process requested to leave because it was shutting down, but exited before the member had been removed
+ *   from
  *   the cluster.
  * - The leaving member's replicas cannot be moved: too many other members were lost, or the configuration file assigns
  *   the replicas to this member.
@@ -59,7 +60,7 @@ export class Departures {
     }
   }
 
-  /** Whether the process that asked to leave has exited. Always false if the request came from an operator. */
+  /** Whether the process that requested to leave has exited. Always false if the request came from an operator. */
   #hasProcessEnded({ id, leavingProcess }: MapMember, nowMs: number): boolean {
     if (leavingProcess === undefined) return false
     return (

@@ -1,15 +1,15 @@
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import type { BucketRange, MemberId } from '../../base/index.js'
 
-/** A copy of a partition, and the member that has it. */
+/** A replica of a partition, and the member that has it. */
 interface HeldCopy {
   readonly member: MemberId
   readonly range: BucketRange | undefined
 }
 
 /**
- * Some of a lost partition's buckets (parts of the key space), and the copy to restore them from. `source` is undefined
- * if no copy is left.
+ * Some of a lost partition's buckets (parts of the key space), and the replica to restore them from. `source` is
+ * undefined if no replica is left.
  */
 export interface Piece<Copy> {
   readonly range: BucketRange
@@ -17,11 +17,11 @@ export interface Piece<Copy> {
 }
 
 /**
- * Divides the buckets of a lost partition, so that each piece can be restored from the copies on a single member.
- * Several pieces are needed if the only surviving copies predate a merge that formed the partition, and no single
- * member has copies of both halves. The pieces are halves, quarters and so on.
- * @param copies all copies from which the partition's keys can be restored
- * @param sourceOf returns the best of these copies for a given range of buckets
+ * Divides the buckets of a lost partition, so that each subrange can be restored from the replicas on a single member.
+ * Several subranges are needed if the only surviving replicas predate a merge that formed the partition, and no single
+ * member has replicas of both halves. The subranges are halves, quarters and so on.
+ * @param copies all replicas from which the partition's keys can be restored
+ * @param sourceOf returns the best of these replicas for a given range of buckets
  */
 export function dividedRange<Copy extends HeldCopy>(
   range: BucketRange,
@@ -48,7 +48,7 @@ export function dividedRange<Copy extends HeldCopy>(
   ].flatMap((half) => dividedRange(half, copies, sourceOf))
 }
 
-/** How many of these buckets are in at least one of the copies. */
+/** How many of these buckets are in at least one of the replicas. */
 function coveredCount({ first, last }: BucketRange, copies: readonly HeldCopy[]): number {
   const covered = new Uint8Array(BUCKET_COUNT)
   for (const { range } of copies)

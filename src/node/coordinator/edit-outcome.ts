@@ -21,7 +21,7 @@ export interface EditOutcome {
 
 /**
  * The outcome of changing `setting` to `value` in the configuration file of the node `self`. It is derived from the
- * answer of the coordinator, the node that decides on such changes.
+ * response of the coordinator, the node that decides on such changes.
  */
 export function editOutcome(
   { requests, refusal }: SettingsAnswer,

@@ -9,7 +9,7 @@ import { editOutcome } from './edit-outcome.js'
 import type { EditOutcome } from './edit-outcome.js'
 import type { SettingsAnswer } from './settings-service.js'
 
-/** Milliseconds to wait for the coordinator's answer. */
+/** Milliseconds to wait for the coordinator's response. */
 const PATIENCE_MS = 10_000
 /**
  * How often this node checks its copy of the cluster map while an edit of its configuration file is open (unfinished),
@@ -20,7 +20,7 @@ const CHECK_EVERY_MS = 1000
 const RETRY_MS = 10_000
 /**
  * How long to wait before proposing an edit again after the coordinator abandoned the edit's plan, in ms. A plan is the
- * series of steps that carries out a change. Only one plan can run at a time, so the pause gives operators a chance to
+ * series of steps that executes a change. Only one plan can run at a time, so the pause gives operators a chance to
  * start another.
  */
 const RETRY_GIVEN_UP_MS = 60_000
@@ -49,7 +49,7 @@ export class FileProposal {
   /** The last outcome that was logged for each setting. */
   readonly #outcomes = new Map<SettingName, EditOutcome>()
   /**
-   * The map epoch (version) in the coordinator's last answer. Until this node's map is that new, no edit is marked
+   * The map epoch (version) in the coordinator's last response. Until this node's map is that new, no edit is marked
    * completed or proposed again.
    */
   #answeredEpoch = 0
@@ -89,7 +89,7 @@ export class FileProposal {
 
   /**
    * Why the cluster does not apply an edit of this node's configuration file, as text for operators. Undefined if the
-   * cluster applies the edits, or if the coordinator has not answered yet.
+   * cluster applies the edits, or if the coordinator has not responded yet.
    */
   get refusal(): string | undefined {
     const { map } = this.#node.cluster
@@ -125,7 +125,7 @@ export class FileProposal {
   }
 
   /**
-   * Checks the answered edits against this node's map and closes the completed ones. Returns whether to propose the
+   * Checks the acknowledged edits against this node's map and closes the completed ones. Returns whether to propose the
    * others again now.
    */
   #isRetryDue(map: ClusterMap, values: SettingValues, nowMs: number): boolean {

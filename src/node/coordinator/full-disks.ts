@@ -8,26 +8,26 @@ import type { GroupPlacement } from '../../../protocols/cluster/index.js'
  */
 const REPORT_VALID_MS = 90_000
 /**
- * How long a member gets no new copies (replicas) after the last report that its disk is nearly full, in ms. A timeout
- * is needed: waiting for a report that the disk has free space could take forever, because no master reports on a
- * member without copies.
+ * How long a member gets no new replicas after the last report that its disk is nearly full, in ms. A timeout is
+ * needed: waiting for a report that the disk has free space could take forever, because no master reports on a member
+ * without replicas.
  */
 const AVOIDED_MS = 60_000
 /**
- * The upper limit of `FullDisk.avoided`, the backoff during which a member gets no new copies. The backoff starts at
- * `AVOIDED_MS`. It doubles whenever new copies fill the disk up again, because data are then moved onto the disk only
+ * The upper limit of `FullDisk.avoided`, the backoff during which a member gets no new replicas. The backoff starts at
+ * `AVOIDED_MS`. It doubles whenever new replicas fill the disk up again, because data are then moved onto the disk only
  * to be moved off again.
  */
 const AVOIDED_MS_MAX = 3_600_000
 /**
- * How long a disk is remembered after its member becomes eligible for new copies again, in ms. The disk might take that
- * long to fill up again.
+ * How long a disk is remembered after its member becomes eligible for new replicas again, in ms. The disk might take
+ * that long to fill up again.
  */
 const REMEMBERED_MS = 3_600_000
 /**
- * The time between two rounds of moving copies off a disk that stays full, in ms. It should be long enough for the
- * copies moved in one round to free their space. With a lower value, more copies are moved than necessary; with a
- * higher one, the disk stays full for longer, and the copies that remain on it fall behind.
+ * The time between two rounds of moving replicas off a disk that stays full, in ms. It should be long enough for the
+ * replicas moved in one round to free their space. With a lower value, more replicas are moved than necessary; with a
+ * higher one, the disk stays full for longer, and the replicas that remain on it fall behind.
  */
 const ROUND_MS = 60_000
 
@@ -43,16 +43,18 @@ interface FullDisk {
   lastMs: number
   /**
    * Whether a master has reported after `lastMs` that the disk has free space again. No master reports this if the
-   * member has no copies left.
+   * member has no replicas left.
    */
   hasFreeSpace: boolean
   readonly avoided: Backoff
-  /** The number of copies that the disk probably has free space for, or Infinity if none has been moved off it yet. */
+  /**
+   * The number of replicas that the disk probably has free space for, or Infinity if none has been moved off it yet.
+   */
   keptCount: number
-  /** The number of copies that the member held or was assigned at the last call of `plan`. */
+  /** The number of replicas that the member held or was assigned at the last call of `plan`. */
   count: number
   /**
-   * How many copies the next round moves off the disk. Doubles each time, so that all copies soon leave a disk that
+   * How many replicas the next round moves off the disk. Doubles each time, so that all replicas soon leave a disk that
    * other programs have filled.
    */
   roundCount: number
@@ -60,8 +62,8 @@ interface FullDisk {
 }
 
 /**
- * Members whose disks are nearly full, according to the masters of their groups. They get no new copies. If a disk
- * stays full, some of its copies are moved to other members, more in each round until the disk has free space. Moving
+ * Members whose disks are nearly full, according to the masters of their groups. They get no new replicas. If a disk
+ * stays full, some of its replicas are moved to other members, more in each round until the disk has free space. Moving
  * all of them at once could fill the other disks too.
  */
 export class FullDisks {
@@ -69,7 +71,7 @@ export class FullDisks {
   readonly #disks = new Map<MemberId, FullDisk>()
   #nowMs = -Infinity
 
-  /** @param replaceAfterMs how long a disk has to be full before copies are moved off it, in ms */
+  /** @param replaceAfterMs how long a disk has to be full before replicas are moved off it, in ms */
   constructor(replaceAfterMs: number) {
     this.#replaceAfterMs = replaceAfterMs
   }
@@ -120,8 +122,8 @@ export class FullDisks {
   }
 
   /**
-   * Decides how many copies each full disk should keep.
-   * @param copiesOn the number of copies that a member holds or is assigned
+   * Decides how many replicas each full disk should keep.
+   * @param copiesOn the number of replicas that a member holds or is assigned
    */
   plan(copiesOn: (member: MemberId) => number): void {
     const nowMs = this.#nowMs
@@ -129,10 +131,10 @@ export class FullDisks {
       const count = copiesOn(member)
       disk.count = count
       const isFull = disk.reportedMs.size > 0
-      // Copies are still moving, or none were added.
+      // Replicas are still moving, or none were added.
       if (isFull ? count > disk.keptCount : count <= disk.keptCount) disk.nextRoundMs = nowMs + ROUND_MS
       else if (nowMs < disk.nextRoundMs) continue
-      else if (!isFull) disk.keptCount = count // the newly added copies have fitted on the disk for a whole round
+      else if (!isFull) disk.keptCount = count // the newly added replicas have fitted on the disk for a whole round
       else if (count > 0 && nowMs - disk.sinceMs >= this.#replaceAfterMs) {
         disk.keptCount = Math.max(0, count - disk.roundCount)
         disk.roundCount *= 2
@@ -143,8 +145,8 @@ export class FullDisks {
 
   /**
    * Whether a member's disk is nearly full. Unless a master reports that the disk has free space again, it counts as
-   * full for the backoff after the last report. Without this delay, a copy could move back and forth between two full
-   * disks forever.
+   * full for the backoff after the last report. Without this delay, a replica could move back and forth between two
+   * full disks forever.
    */
   isFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
@@ -163,7 +165,7 @@ export class FullDisks {
 
   /**
    * Whether a member's disk is nearly full, or was a short time ago. The recent past counts because the disk's present
-   * free space might just come from deleting a copy that did not fit.
+   * free space might just come from deleting a replica that did not fit.
    */
   wasFull(member: MemberId): boolean {
     const disk = this.#disks.get(member)
@@ -171,8 +173,8 @@ export class FullDisks {
   }
 
   /**
-   * Whether a member gets no further copies, because its disk was full or already has as many copies as `mostCopies`
-   * allows.
+   * Whether a member gets no further replicas, because its disk was full or already has as many replicas as
+   * `mostCopies` allows.
    */
   isAvoided(member: MemberId): boolean {
     const disk = this.#disks.get(member)
@@ -182,20 +184,20 @@ export class FullDisks {
     )
   }
 
-  /** The most new copies that a member can be assigned in one pass over the placement, at least 1. */
+  /** The most new replicas that a member can be assigned in one pass over the placement, at least 1. */
   newCopiesMax(member: MemberId): number {
     const disk = this.#disks.get(member)
     return disk === undefined ? Infinity : Math.max(1, mostCopies(disk) - disk.count)
   }
 
-  /** The number of copies that should stay on a member, or Infinity if all of them should stay. */
+  /** The number of replicas that should stay on a member, or Infinity if all of them should stay. */
   keptCount(member: MemberId): number {
     return this.isFull(member) ? (this.#disks.get(member)?.keptCount ?? Infinity) : Infinity
   }
 }
 
 /**
- * The current limit on the number of copies on a disk: twice as many as it has had free space for so far, but at least
- * one.
+ * The current limit on the number of replicas on a disk: twice as many as it has had free space for so far, but at
+ * least one.
  */
 const mostCopies = ({ keptCount }: FullDisk): number => Math.max(1, 2 * keptCount)

@@ -12,7 +12,7 @@ const UNREACHED_PROBES = 15
 /** After this many ms without a poll, earlier silence is forgotten: the member may have been reachable meanwhile. */
 const POLL_GAP_MS_MAX = 5000
 
-/** What each member has responded about itself. */
+/** The condition that each member has reported for itself. */
 type Conditions = ReadonlyMap<MemberId, NodeCondition>
 /** Sends a request to the selected members, and calls back when all have responded, or after a timeout. */
 export type PollMembers = (isWanted: (member: MemberId) => boolean, callback: (conditions: Conditions) => void) => void
@@ -31,7 +31,7 @@ export class JoinReadinessChecker {
   readonly #queued = new Map<MemberId, (missingCount: number) => void>()
   #isPolling = false
   #polledMs = -Infinity
-  /** For the members that did not respond to the last poll, since when they have not. */
+  /** For each member that did not respond to the last poll, the time since which it has been unresponsive. */
   #silentSinceMs = new Map<MemberId, number>()
 
   constructor(node: ClusterContext, coordinator: Coordinator, pollMembers: PollMembers) {

@@ -16,7 +16,7 @@ export class Laggards {
   readonly #sinceMs = new Map<MemberId, number>()
   /**
    * Members whose disks are nearly full, according to any master. All reports are combined, because a master knows
-   * nothing about the disk of a member that has never answered it.
+   * nothing about the disk of a member that has never responded to it.
    */
   #full: ReadonlySet<MemberId> = new Set()
   /** Members that did not store the last seal in time. */

@@ -15,7 +15,7 @@ export const groupsOf = (map: ClusterMap): Group[] => [
 export interface MissingCopiesView {
   readonly map: ClusterMap
   /**
-   * Partitions that lack copies. The coordinator (the node that decides on placement) is about to choose new members
+   * Partitions that lack replicas. The coordinator (the node that decides on placement) is about to choose new members
    * for them.
    */
   readonly toRepair: ReadonlySet<PartitionId>
@@ -26,12 +26,12 @@ export interface MissingCopiesView {
 }
 
 /**
- * The number of partitions, including the system partition (which holds the cluster map), that have fewer copies than
- * they could have. Until the missing copies are complete, the loss of another member may destroy data. The following do
- * not count as missing:
- * - A copy that is only moving to another member. The old copy stays until the new one is complete.
- * - A copy on an absent member that is expected back, unless the copy was incomplete when the member went away.
- * - A copy for a node that is listed in the configuration file but has never joined. That node may be started later.
+ * The number of partitions, including the system partition (which holds the cluster map), that have fewer replicas than
+ * they could have. Until the missing replicas are complete, the loss of another member may destroy data. The following
+ * do not count as missing:
+ * - A replica that is only moving to another member. The old replica stays until the new one is complete.
+ * - A replica on an absent member that is expected back, unless the replica was incomplete when the member went away.
+ * - A replica for a node that is listed in the configuration file but has never joined. That node may be started later.
  */
 export function missingCopies({ map, toRepair, reportOf, isAwaited }: MissingCopiesView): number {
   const hasJoined = (member: MemberId): boolean => memberById(map, member)?.peer !== undefined
@@ -41,8 +41,8 @@ export function missingCopies({ map, toRepair, reportOf, isAwaited }: MissingCop
     if (report === undefined) return true
     const desired = replicas.filter(isAwaited)
     const voters = report.voters.filter(isAwaited)
-    // A learner counts even if the map no longer places the partition on it, because it keeps its copy until the new
-    // copy is complete.
+    // A learner counts even if the map no longer places the partition on it, because it keeps its replica until the new
+    // replica is complete.
     const learners = report.learners.filter(
       (member) => isAwaited(member) && !(hasJoined(member) && report.incomplete?.includes(member) === true)
     )

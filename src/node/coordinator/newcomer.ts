@@ -2,19 +2,16 @@ import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 
-/**
- * How often to ask the coordinator (the node that places replicas) whether any partition lacks copies of its data, in
- * ms.
- */
+/** How often to poll the coordinator for the number of partitions that lack replicas, in ms. */
 const ASK_EVERY_MS = 300
-/** How long to wait for the coordinator's answer, in ms. It may have to wait for two polls of a second each. */
+/** How long to wait for the coordinator's response, in ms. It may have to wait for two polls of a second each. */
 const ANSWER_MS = 4000
 
 /**
  * Keeps a new node from reporting that it is ready until the coordinator has reported once that no partition lacks
- * copies. This protects against data loss when machines are replaced one after another, together with their disks. In
+ * replicas. This protects against data loss when machines are replaced one after another, together with their disks. In
  * such a rolling replacement, the next old machine is stopped as soon as the new node is ready. By then, that machine
- * must not hold the last copy of any data.
+ * must not hold the last replica of any data.
  */
 export class Newcomer {
   readonly #cluster: Cluster
@@ -31,8 +28,8 @@ export class Newcomer {
   }
 
   /**
-   * Number of partitions that lacked copies, according to the coordinator's last answer. Undefined if there is no
-   * answer yet.
+   * Number of partitions that lacked replicas, according to the coordinator's last response. Undefined if there is no
+   * response yet.
    */
   get missing(): number | undefined {
     return this.#missing

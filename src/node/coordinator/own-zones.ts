@@ -3,12 +3,12 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Changes } from './changes.js'
 
-/** Milliseconds between two requests, each of which is repeated for as long. */
+/** The interval between requests to update this node's zones, in ms. Each request is retried for as long. */
 const ASK_EVERY_MS = 2000
 
 /**
- * Asks the coordinator to correct this node's zones for as long as the map has others than it was started with. That
- * also undoes a late request of an earlier process.
+ * Sends the coordinator this node's configured zones for as long as the map lists different ones. That also undoes a
+ * late request of an earlier process.
  */
 export class OwnZones {
   readonly #node: ClusterContext

@@ -59,7 +59,7 @@ export class PlacementReports {
     })
   }
 
-  /** Tells the listeners which of this node's own copies are not whole. */
+  /** Tells the listeners which of this node's own replicas are not intact. */
   sendFaults(faults: CopyFaults): void {
     const { map } = this.#cluster
     const peers = (map === undefined ? [] : listenersOf(map)).flatMap((member) => this.#cluster.peerOf(member) ?? [])

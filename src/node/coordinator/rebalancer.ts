@@ -36,10 +36,10 @@ export class Rebalancer {
    * which holds the cluster map.
    */
   readonly client: CoordinatorClient
-  /** Answers requests if this node is the coordinator. */
+  /** Handles requests if this node is the coordinator. */
   readonly service: CoordinatorService
   readonly reports: PlacementReports
-  /** Asks the coordinator about the cluster's settings. */
+  /** Queries the coordinator about the cluster's settings. */
   readonly settings: CoordinatorQuestion<'settings'>
   readonly #settingsService: SettingsService
   readonly #node: ClusterContext
@@ -119,14 +119,14 @@ export class Rebalancer {
     return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)?.tolerance
   }
 
-  /** The same for the zones that must not fail. */
+  /** Like `reportedTolerance`, for the zones that must not fail. */
   reportedZones(nowMs: number): NeededZones | undefined {
     return this.reports.isListener ? 'all' : this.#tolerance.at(nowMs)?.neededZones
   }
 
   /**
-   * A newly joined node asks the coordinator how many partitions lack copies. This is the last answer, or undefined if
-   * there is none yet.
+   * The number of partitions that lack replicas, as the coordinator last reported it to this joining node. Undefined
+   * before the first response.
    */
   get missingCopies(): number | undefined {
     return this.#newcomer.missing
@@ -134,7 +134,7 @@ export class Rebalancer {
 
   /**
    * Why the cluster does not apply an edit of the configuration file that this node started with. Undefined if the
-   * cluster applies the edits, or if the coordinator has not answered yet.
+   * cluster applies the edits, or if the coordinator has not responded yet.
    */
   get fileRefusal(): string | undefined {
     return this.#file.refusal

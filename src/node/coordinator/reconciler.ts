@@ -63,14 +63,14 @@ const REPORT_MOVING_EVERY_MS = 1000
 /** Milliseconds between two reports on any other group. */
 const REPORT_SETTLED_EVERY_MS = 30_000
 /**
- * Number of election timeouts without an answer after which a live member is reported as `unavailable`. By then, a
+ * Number of election timeouts without a response after which a live member is reported as `unavailable`. By then, a
  * process that was restarted is running again, or the failure detector no longer counts it as live. So a restart alone
  * is not reported.
  */
 const UNHEARD_TIMEOUTS = 2
 
 /**
- * A running follower answers within this fraction of an election timeout, because even an idle follower is contacted
+ * A running follower responds within this fraction of an election timeout, because even an idle follower is contacted
  * 2.5 times per timeout.
  */
 const JUST_ANSWERED_SHARE = 0.6
@@ -93,8 +93,8 @@ interface Progress {
 }
 
 /**
- * Carries out the desired placement for the groups whose master is this node: changes their replicas and buckets one
- * step at a time, and reports the groups' state to the coordinator.
+ * Executes the desired placement for the groups whose master is this node: changes their replicas and buckets one step
+ * at a time, and reports the groups' state to the coordinator.
  */
 export class Reconciler {
   readonly #node: ClusterContext
@@ -112,11 +112,11 @@ export class Reconciler {
   /** The time at which each partition that has to split will be split. */
   readonly #splitAtMs = new Map<PartitionId, number>()
   /**
-   * For each replica that the map no longer places on this node, when it will next ask its group whether it was
+   * For each replica that the map no longer places on this node, when it will next check with its group whether it was
    * removed.
    */
   readonly #askAgainAtMs = new Map<PartitionId, number>()
-  /** For each group whose master is this node, how long each follower's copy has been useless (see `#unusable`). */
+  /** For each group whose master is this node, how long each follower's replica has been useless (see `#unusable`). */
   readonly #useless = new Map<PartitionId, UselessCopies>()
   /** The members that masters report to. */
   #listeners: readonly MemberId[] = []
@@ -235,7 +235,7 @@ export class Reconciler {
     const seal =
       slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
     const known = this.#progress.get(partition)
-    // Followers in quiescent (unused) groups answer rarely.
+    // Followers in quiescent (unused) groups respond rarely.
     const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax)
     const { followers } = replica.group
     const silent = followers
@@ -364,14 +364,14 @@ export class Reconciler {
   }
 
   /**
-   * Followers that this master reaches but whose copies have been useless for `replaceAfterMs`. Such a copy cannot be
-   * read, contradicts this master's log, does not fit on the disk, or cannot be created because another partition's
+   * Followers that this master reaches but whose replicas have been useless for `replaceAfterMs`. Such a replica cannot
+   * be read, contradicts this master's log, does not fit on the disk, or cannot be created because another partition's
    * replica on that node still holds the same buckets.
    */
   #unusable({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
     const useless = followers
       .filter(({ member, hasState, mode, hasOldCopy, isBeingFilled, silentSinceMs }) => {
-        // A new copy that got no snapshot, perhaps because it does not fit on the disk.
+        // A new replica that got no snapshot, perhaps because it does not fit on the disk.
         const lacksState = !hasState || (mode === 'snapshot' && !hasOldCopy)
         const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
         return !isBeingFilled && !fullMembers.includes(member) && (isSilent ? this.#isReached(member) : lacksState)
@@ -408,8 +408,8 @@ export class Reconciler {
 
   /**
    * Deletes a replica once its group has removed it. Called for replicas that are not desired on this node or have lost
-   * their log. A replica that is not desired and has no contact with a leader asks its group whether it was removed. A
-   * desired replica need not ask: it is still a member, and the leader will contact it.
+   * their log. A replica that is not desired and has no contact with a leader checks with its group whether it was
+   * removed. A desired replica need not check: it is still a member, and the leader will contact it.
    */
   #retireIfRemoved(replica: Replica, desired: readonly MemberId[], isDesired: boolean, nowMs: number): void {
     const { retiredIndex } = replica
@@ -437,8 +437,8 @@ export class Reconciler {
   }
 
   /**
-   * The group's current voters and learners, for comparison with the desired ones. Learners that only keep spare copies
-   * are left out.
+   * The group's current voters and learners, for comparison with the desired ones. Learners that only keep spare
+   * replicas are left out.
    */
   #currentRoles(
     { partition, group: { configuration, followers } }: Replica,
@@ -518,7 +518,7 @@ export class Reconciler {
         isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
         hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
         // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that
-        // answers.
+        // responds.
         isCaughtUp: isCaughtUp && matchIndex >= configuration.index
       })
     )

@@ -9,14 +9,11 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
 import { RemainingCopies } from './remaining-copies.js'
 
-/**
- * Members that have not yet reported their copies (the replicas that they hold) are asked again at this interval, in
- * ms.
- */
+/** Members that have not yet reported their replicas are queried again at this interval, in ms. */
 const ASK_EVERY_MS = 300
 /**
- * How long a member's answer (its list of copies) stays valid, in ms. Although a group without a quorum does not
- * change, answers have to expire, because the member may restart or lose its disk.
+ * How long a member's response (its list of replicas) stays valid, in ms. Although a group without a quorum does not
+ * change, responses have to expire, because the member may restart or lose its disk.
  */
 const ANSWER_MS = 5000
 /**
@@ -30,12 +27,12 @@ const SETTLE_MS = 5000
  * members suspects each of them for half a minute, because no other member is left to confirm the suspicions.
  */
 const SUSPECT_MS_MAX = 10_000
-/** How long an answer stays valid, in ms, while a group without a master might be electing one. */
+/** How long a response stays valid, in ms, while a group without a master might be electing one. */
 const ELECTING_ANSWER_MS = 1000
 
 type Recover = Extract<MapCommand, { readonly kind: 'recover' }>
 
-/** The copies that one member has. */
+/** The replicas that one member has. */
 interface Answer {
   readonly heardMs: number
   readonly epoch: Epoch
@@ -44,16 +41,16 @@ interface Answer {
 
 /**
  * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group
- * that has no quorum without them continues from the newest remaining copy. Nothing is decided before all members that
- * are present (not known to be down) have reported their copies. The cluster map then names the one member on which
- * each group continues (`LOSSES.md`, "When quorums are lost for good"). Every node has a `Recovery`, not only the
+ * that has no quorum without them continues from the newest remaining replica. Nothing is decided before all members
+ * that are present (not known to be down) have reported their replicas. The cluster map then names the one member on
+ * which each group continues (`LOSSES.md`, "Recovery from permanent quorum loss"). Every node has a `Recovery`, not only the
  * coordinator (the node that manages the map).
  */
 export class Recovery {
   readonly #node: ClusterContext
   readonly #relay: MessageRelay
   readonly #answers = new Map<MemberId, Answer>()
-  /** Identifies the requests of this process. Answers to requests from before a restart are ignored. */
+  /** Identifies the requests of this process. Responses to requests from before a restart are ignored. */
   readonly #id: number
   #askAtMs = -Infinity
   /**
@@ -62,7 +59,7 @@ export class Recovery {
    */
   readonly #requested = new Map<string, { readonly sinceMs: number; readonly lastMs: number }>()
   /**
-   * The members to ask, and the first epoch (version) of the map with exactly these members. Answers from earlier
+   * The members to query, and the first epoch (version) of the map with exactly these members. Responses from earlier
    * epochs are ignored: a group may have been recovered on another member in the meantime.
    */
   #members: ClusterMap['members'] = []
@@ -79,7 +76,7 @@ export class Recovery {
   }
 
   get #own(): Omit<Answer, 'heardMs'> {
-    // A replica that has stopped at an entry counts, or its keys would be given up. Its recovery waits for a process
+    // A replica that has stopped at an entry counts, or its keys would be discarded. Its recovery waits for a process
     // that can decode the entry.
     const counted = this.#node.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
     const copies = counted.map(
@@ -94,7 +91,7 @@ export class Recovery {
           failure !== undefined ||
           (isReadable && group.isInstalling && group.lastIndex > 0) ||
           !group.mayVote ||
-          // It has stopped at an entry that needs a lost value.
+          // The replica has stopped at an entry that needs a lost value.
           (hasState && !isReadable && slice !== undefined && this.#node.repairs.lostIn(slice.range).length > 0),
         voters: group.configuration.voters,
         range: slice?.range,
@@ -110,7 +107,7 @@ export class Recovery {
   /**
    * Whether the decision has to wait for facts that will be known in a moment: a member that was just killed still
    * seems present, a member that has just joined is not known everywhere yet, or some members have not reported their
-   * copies.
+   * replicas.
    */
   isOpen(map: ClusterMap, command: Recover, nowMs: number): boolean {
     const { health } = this.#node
@@ -140,7 +137,7 @@ export class Recovery {
   }
 
   /**
-   * Asks all present members, except those in `gone`, which copies they have. Returns whether all of them have answered
+   * Queries all present members, except those in `gone`, for their replicas. Returns whether all of them have responded
    * recently.
    */
   #haveAllAnswered(map: ClusterMap, gone: readonly MemberId[], nowMs: number): boolean {
@@ -189,7 +186,7 @@ export class Recovery {
    */
   complete(map: ClusterMap, { lost }: Recover): Recover {
     const groups = this.#remaining(lost).recoveries(map, remainingMembers(map, lost))
-    // Requests are repeated. Without a member to remove, only this shows that one has been decided already.
+    // Requests are retried. Without a member to remove, only this shows that one has been decided already.
     const isUnderWay = map.partitions.some(
       ({ id, recovery }) =>
         recovery !== undefined &&
@@ -203,10 +200,10 @@ export class Recovery {
 
   /**
    * Restores the system partition (the Raft group that replicates the cluster map) if too few members are left to elect
-   * its master, which is the coordinator. Called when a node other than the coordinator is asked for a recovery. The
-   * member with the newest copy of the system partition's log continues from that copy. If no copy is left, the first
-   * remaining member continues from its own cluster map, as soon as no other member has a newer map. All nodes choose
-   * the same member, so that there are never two coordinators.
+   * its master, which is the coordinator. Called when a node other than the coordinator gets a recovery request. The
+   * member with the newest replica of the system partition's log continues from that replica. If no replica is left,
+   * the first remaining member continues from its own cluster map, as soon as no other member has a newer map. All
+   * nodes choose the same member, so that there are never two coordinators.
    * @returns why a recovery is impossible, or undefined if it has begun here, is up to another member, or is not
    * decided yet
    */
@@ -234,8 +231,8 @@ export class Recovery {
   }
 
   /**
-   * The copies reported by members that are not declared lost. A lost member may have reported its copies before it was
-   * declared lost.
+   * The replicas reported by members that are not declared lost. A lost member may have reported its replicas before it
+   * was declared lost.
    */
   #remaining(lost: readonly MemberId[]): RemainingCopies {
     return new RemainingCopies(
@@ -245,7 +242,8 @@ export class Recovery {
 }
 
 /**
- * The copy of a replica whose log or vote is damaged, if it has a state. Only the entries before the first gap count.
+ * The replica of a replica whose log or vote is damaged, if it has a state. Only the entries before the first gap
+ * count.
  */
 function salvageable({ partition, damagedBoot, group, machine: { slice, keyCount } }: Replica): GroupCopy[] {
   if (damagedBoot?.salvage === undefined) return []

@@ -7,20 +7,20 @@ import { dividedRange } from './divided-range.js'
 
 type RecoveredGroup = Extract<MapCommand, { readonly kind: 'recover' }>['groups'][number]
 
-/** A copy (replica) of a partition, and the member that has it. */
+/** A replica of a partition, and the member that has it. */
 interface Found extends GroupCopy {
   readonly member: MemberId
 }
 
 /**
- * The copies that survive after some members were lost for good. Works out how each partition's Raft group can continue
- * from these copies.
+ * The replicas that survive after some members were lost permanently. Works out how each partition's Raft group can
+ * continue from these replicas.
  */
 export class RemainingCopies {
   readonly #byPartition = new Map<PartitionId, readonly Found[]>()
   readonly #newest = new Map<PartitionId, Found>()
 
-  /** @param reported the copies that each remaining member has */
+  /** @param reported the replicas that each remaining member has */
   constructor(reported: Iterable<readonly [MemberId, readonly GroupCopy[]]>) {
     for (const [member, copies] of reported) {
       for (const copy of copies)
@@ -34,7 +34,7 @@ export class RemainingCopies {
     }
   }
 
-  /** The copy with the newest log, among those with a complete state, or undefined if there is none. */
+  /** The replica with the newest log, among those with a complete state, or undefined if there is none. */
   newest(partition: PartitionId): Found | undefined {
     return this.#newest.get(partition)
   }
@@ -58,7 +58,7 @@ export class RemainingCopies {
 
   /**
    * The term in which the system partition (which replicates the cluster map) continues after a recovery. This term
-   * must be higher than the terms of earlier recoveries, even if no copy is left. Otherwise the new master's reports
+   * must be higher than the terms of earlier recoveries, even if no replica is left. Otherwise the new master's reports
    * would look outdated. The map does not record the earlier terms, so its epoch (version) is used instead. That works
    * because each recovery raises the epoch by at least the number of terms that it skips.
    */
@@ -68,16 +68,16 @@ export class RemainingCopies {
 
   /**
    * The partitions that cannot continue without a recovery, and the member that continues each of them: the one with
-   * the newest copy. If no copy of a partition is left, its keys may be in copies of other partitions, from before a
-   * split or a merge. If the copies needed are spread over several members, the partition is divided: it keeps the
-   * start of its range of buckets (parts of the key space), and new partitions get the rest. The new partitions get the
-   * next free ids, and are listed in the result after the divided partition.
-   * @param remaining the members that can take over a partition that has no surviving copy
+   * the newest replica. If no replica of a partition is left, its keys may be in replicas of other partitions, from
+   * before a split or a merge. If the replicas needed are spread over several members, the partition is divided: it
+   * keeps the start of its range of buckets (parts of the key space), and new partitions get the rest. The new
+   * partitions get the next free ids, and are listed in the result after the divided partition.
+   * @param remaining the members that can take over a partition that has no surviving replica
    */
   recoveries({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {
     const continuing = new Set(partitions.flatMap(({ id }) => (this.canContinue(id) ? [id] : [])))
-    // Keys are not restored from the copies of a group that needs no recovery. The exception is a copy that predates a
-    // split: it still has buckets that its group no longer has.
+    // Keys are not restored from the replicas of a group that needs no recovery. The exception is a replica that
+    // predates a split: it still has buckets that its group no longer has.
     const isOlder = ({ partition, range }: Found): boolean =>
       (range?.last ?? 0) > (this.#newest.get(partition)?.range?.last ?? 0)
     const sources = [...this.#byPartition.values()].flatMap((copies) =>
@@ -118,7 +118,7 @@ export class RemainingCopies {
   }
 
   /**
-   * Whether the newest copy of a partition has absorbed its right neighbour in a merge, although the map still lists
+   * Whether the newest replica of a partition has absorbed its right neighbour in a merge, although the map still lists
    * that neighbour.
    */
   #hasAbsorbed({ id }: MapPartition, { range, merge }: MapPartition): boolean {
@@ -143,8 +143,8 @@ export class RemainingCopies {
   }
 
   /**
-   * Whether a group's remaining voters can elect a master without the lost ones. A voter that reports no copy does not
-   * count: it has lost its log, or it was removed from the group by a log entry that only the lost members have. A
+   * Whether a group's remaining voters can elect a master without the lost ones. A voter that reports no replica does
+   * not count: it has lost its log, or it was removed from the group by a log entry that only the lost members have. A
    * voter that was removed and added again cannot vote yet (`isBarred`).
    *
    * Two kinds of voter cannot become master: one without the partition's state, and one with old keys but no log
@@ -167,8 +167,8 @@ export class RemainingCopies {
 }
 
 /**
- * The copy that covers the most buckets of `range`. A tie goes to the copy with the fewest buckets in total. Splits
- * make partitions smaller, so the smallest copy is the newest unless there has been a merge.
+ * The replica that covers the most buckets of `range`. A tie goes to the replica with the fewest buckets in total.
+ * Splits make partitions smaller, so the smallest replica is the newest unless there has been a merge.
  */
 function bestSource(copies: readonly Found[], range: BucketRange): Found | undefined {
   const sharedWith = (copy: Found): number => (copy.range === undefined ? 0 : sharedCount(copy.range, range))
@@ -185,8 +185,8 @@ const sharedCount = (a: BucketRange, b: BucketRange): number =>
   Math.max(0, Math.min(a.last, b.last) - Math.max(a.first, b.first) + 1)
 
 /**
- * Whether a copy was unable to carry out a merge that another copy has carried out. A copy that missed the merge lacks
- * half of the merged partition's keys, even if its log is the newest.
+ * Whether a replica was unable to execute a merge that another replica has executed. A replica that missed the merge
+ * lacks half of the merged partition's keys, even if its log is the newest.
  */
 const lacksHalf = ({ isBarred, mapEpoch }: GroupCopy, others: readonly GroupCopy[]): boolean =>
   isBarred &&
@@ -194,5 +194,5 @@ const lacksHalf = ({ isBarred, mapEpoch }: GroupCopy, others: readonly GroupCopy
     (other) => other.hasState && other.mapEpoch !== undefined && (mapEpoch === undefined || other.mapEpoch > mapEpoch)
   )
 
-/** Sorts the copy with the newer log first. */
+/** Sorts the replica with the newer log first. */
 const newestFirst = (a: GroupCopy, b: GroupCopy): number => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex

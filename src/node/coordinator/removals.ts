@@ -4,8 +4,7 @@ import type { Replica } from '../replicas/replica.js'
 import type { VerifiedCopies } from '../snapshots/verified-copies.js'
 
 /**
- * Decides whether a master may remove a member, whose copy is then deleted (`../snapshots/DESIGN.md`, "The last good
- * copy").
+ * Decides whether a master may remove a member, whose replica is then deleted (`../snapshots/DESIGN.md`, "The last intact replica").
  */
 export class Removals {
   readonly #node: ClusterContext
@@ -17,7 +16,10 @@ export class Removals {
     this.#verified = verified
   }
 
-  /** To be called for every replica at each check, and so at each change of the map. */
+  /**
+   * Tracks a replica's desired placement. To be called for every replica at each check, and so at each change of the
+   * map.
+   */
   follow(replica: Replica, desired: readonly MemberId[]): void {
     const before = this.#desired.get(replica)
     if (before?.every((member) => desired.includes(member)) !== true) this.#verified.outdate(replica)
@@ -25,8 +27,8 @@ export class Removals {
   }
 
   /**
-   * Whether the master may remove this follower now. If not, it has its own copy verified, and has to ask again. A
-   * follower that has been silent for `replaceAfterMs` is given up, with whatever it has.
+   * Whether the master may remove this follower now. If not, the master's own replica is verified, and the caller has
+   * to retry. A follower that has been silent for `replaceAfterMs` may be removed, whatever data it has.
    */
   allows(replica: Replica, member: MemberId): boolean {
     const { health, options, repairs, turn } = this.#node
@@ -37,7 +39,7 @@ export class Removals {
     const leaver = followers.find((each) => each.member === member)
     if (slice === undefined || leaver === undefined || storedBytes === 0) return true
     if (leaver.hasLostLog) return this.#verified.ensure(replica)
-    // Only the link to it may be down, and a repair may be waiting for its answer.
+    // The member may be running behind a broken link, and a repair may be waiting for its response.
     const isAsked = health.isPresent(member) && repairs.openIn(slice.range).length > 0
     if (turn.nowMs - leaver.silentSinceMs >= options.tuning.replaceAfterMs && !isAsked) return true
     const desired = this.#desired.get(replica) ?? []
@@ -50,7 +52,7 @@ export class Removals {
           each.hasState &&
           each.matchIndex >= configuration.index
       )
-    // The leaver may have been away when a value was found to be lost, so it is asked again.
+    // The member to be removed may have been away when a value was found to be lost, so it is queried again.
     return (hasNewCopy && repairs.lostIn(slice.range).length === 0) || this.#verified.ensure(replica)
   }
 }

@@ -60,7 +60,8 @@ export class ReplacementPolicy {
     const isDue = (member: MapMember): boolean => {
       const { replacedBy } = member
       if (replacedBy === undefined) return false
-      // A whole further deploy has passed. Without this, frequent deploys would fill the map.
+      // If the successor was replaced too, another deploy has completed. Without this, frequent deploys would fill the
+      // map.
       const isSuccessorReplaced = !map.members.some((each) => each.id === replacedBy && each.replacedBy === undefined)
       if (predatesAll(member) && isSuccessorReplaced) return true
       // One new node does not account for several absent members, such as those of a zone that is down.

@@ -11,22 +11,22 @@ export interface StepFollower {
   readonly member: MemberId
   /** The member has the entries that were committed a moment ago. */
   readonly isCaughtUp: boolean
-  /** The member answered within the last election timeout. */
+  /** The member responded within the last election timeout. */
   readonly isPresent: boolean
   /**
-   * The member has not answered for two election timeouts. A new master measures the silence from when it became
+   * The member has not responded for two election timeouts. A new master measures the silence from when it became
    * master.
    */
   readonly isSilent: boolean
-  /** The member answered a moment ago, so that it can be counted on for the quorum when another member is removed. */
+  /** The member responded a moment ago, so that it can be counted on for the quorum when another member is removed. */
   readonly hasJustAnswered: boolean
   /** The member's node is too slow, its disk is nearly full, or its process is draining or stopping. */
   readonly isUnfit: boolean
   /** The member's log or its stored votes are damaged. */
   readonly hasLostLog: boolean
   /**
-   * The member has a copy of the partition, maybe an outdated one. Assumed to be true until the member first answers
-   * this master.
+   * The member has a replica of the partition, maybe an outdated one. Assumed to be true until the member first
+   * responds to this master.
    */
   readonly hasState: boolean
 }
@@ -34,7 +34,7 @@ export interface StepFollower {
 /** A group's replicas, and where they should be according to the cluster map. */
 export interface StepView {
   readonly self: MemberId
-  /** Whether this master is about to stop, perhaps for good. */
+  /** Whether this master is about to stop, perhaps permanently. */
   readonly isDraining?: boolean
   /** The group's current Raft configuration, which is committed. */
   readonly configuration: Configuration
@@ -43,8 +43,8 @@ export interface StepView {
   readonly desired: GroupRoles
   readonly spares: SpareCopies
   /**
-   * Whether a member's copy may be deleted, because it is not the last good copy of any value. Only asked when nothing
-   * else delays the removal, because it may have the master's copy read. Default: always.
+   * Whether a member's replica may be deleted, because it is not the last good copy of any value. Only called when
+   * nothing else delays the removal, because it may start a verification of the master's replica. Default: always.
    */
   readonly mayDelete?: (member: MemberId) => boolean
   /** Default: no member has a zone. */
@@ -58,38 +58,41 @@ export type Step =
   | { readonly kind: 'hand-over'; readonly to: MemberId }
 
 /**
- * The next safe step from a group's replicas to the desired ones (`DESIGN.md`, "How copies move"). New members first
+ * The next safe step from a group's replicas to the desired ones (`DESIGN.md`, "How replicas move"). New members first
  * become learners, then voters. Members that are not desired are removed once all desired ones have their roles (as
- * voter or learner) and a quorum of the remaining voters answers. Returns undefined if there is nothing to do, or if
+ * voter or learner) and a quorum of the remaining voters responds. Returns undefined if there is nothing to do, or if
  * the group has to wait for a member.
  *
  * - No member is removed before `mayDelete` allows it. Until then it stays as a learner.
- * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters answers.
+ * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters responds.
  *   It can then return as a new member.
- * - A member that is not desired keeps its copy until the partition has enough other copies. It loses its vote, but
- *   stays as a learner, so no write waits for it. Even if it does not answer now, it might come back, and its copy is
- *   needed if the other copies are lost. A member that is leaving the cluster keeps its copy only until it falls
- *   silent, or until the desired copies are complete.
- * - A learner that is neither desired nor needed for its copy is removed at once if it does not answer or has not
+ * - A member that is not desired keeps its replica until the partition has enough other replicas. It loses its vote,
+ *   but
+ *   stays as a learner, so no write waits for it. Even if it does not respond now, it might come back, and its replica
+ *   is
+ *   needed if the other replicas are lost. A member that is leaving the cluster keeps its replica only until it falls
+ *   silent, or until the desired replicas are complete.
+ * - A learner that is neither desired nor needed for its replica is removed at once if it does not respond or has not
  *   caught up. If the group has reached its limit of learners and a new member has to be added, a learner that is not
  *   desired is removed in any case.
- * - A voter that has to be removed and does not answer is removed before a new member becomes a voter. Otherwise a
+ * - A voter that has to be removed and does not respond is removed before a new member becomes a voter. Otherwise a
  *   group of three would have four voters, one of them unreachable, and could not tolerate another failure. If removing
  *   the unreachable voter lets the group tolerate more failures, that voter is removed without waiting for the new
  *   member, which may never catch up. But the promotion comes first if one of the two other voters is about to stop,
- *   or unfit: if it stopped for good as one of two voters, the group would never have a quorum again.
- * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise the removal might reach only
+ *   or unfit: if it stopped permanently as one of two voters, the group would never have a quorum again.
+ * - A voter is removed only if a quorum of the others responded a moment ago. Otherwise the removal might reach only
  *   this master's own log. If this master then restarted, the group could never elect a master: the restarted member
- *   would no longer count the removed voter's vote, and would refuse to vote for the removed voter, whose log is
+ *   would no longer count the removed voter's vote, and would deny its vote to the removed voter, whose log is
  *   shorter.
- * - The quorum that answered must also have caught up. A member with a full disk answers, but may need a snapshot that
+ * - The quorum that responded must also have caught up. A member with a full disk responds, but may need a snapshot
+ *   that
  *   does not fit on that disk. The group could then commit nothing more, not even the removal.
  * - A step that makes the number of voters even is taken only if the next step can follow at once. Between the two
  *   steps the group might tolerate one failure fewer, and with two voters it tolerates none. So if the group has a
- *   single voter, its replacement is not made a voter until all desired copies are complete.
+ *   single voter, its replacement is not made a voter until all desired replicas are complete.
  * - Votes go first to the zone that has the fewest, and are taken first from the zone that has the most. A promotion
- *   that gives a zone half of the votes also waits until all desired copies are complete, unless a voter does not
- *   answer.
+ *   that gives a zone half of the votes also waits until all desired replicas are complete, unless a voter does not
+ *   respond.
  */
 export function nextStep(view: StepView): Step | undefined {
   const {
@@ -114,7 +117,7 @@ export function nextStep(view: StepView): Step | undefined {
       ? { kind: 'remove', member: lost }
       : undefined
   }
-  /** Whether a member that is not desired has to keep its copy, as a learner. */
+  /** Whether a member that is not desired has to keep its replica, as a learner. */
   const isSpare = (member: MemberId): boolean => {
     const desiredCount = desired.voters.length + desired.learners.length
     if (mayKeep(member) && desiredCount < copyCount) return true

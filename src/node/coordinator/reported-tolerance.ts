@@ -6,9 +6,9 @@ import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
  * hundreds of nodes.
  */
 const ASK_EVERY_MS = 10_000
-/** Milliseconds to wait for the coordinator's answer. */
+/** Milliseconds to wait for the coordinator's response. */
 const ANSWER_MS = 5000
-/** How long an answer stays valid, in ms: long enough for a monitor that reads the value once a minute. */
+/** How long a response stays valid, in ms: long enough for a monitor that reads the value once a minute. */
 const TRUSTED_MS = 70_000
 
 interface Reported {
@@ -20,9 +20,9 @@ interface Reported {
 /**
  * The failure tolerance: how many nodes can fail while all data stays available. It is reported by the coordinator, the
  * node that leads the Raft group of the cluster's metadata (the system partition). A node can compute the tolerance
- * itself if the masters of all partitions report to it, but in large clusters they report to only a few
- * members. The other members ask the coordinator. They ask only when the value is read, because each request can keep
- * an otherwise unused connection open.
+ * itself if the masters of all partitions report to it, but in large clusters they report to only a few members. The
+ * other members query the coordinator. They do so only when the value is read, because each request can keep an
+ * otherwise unused connection open.
  */
 export class ReportedTolerance {
   readonly #questions: CoordinatorQuestion<'plan'>

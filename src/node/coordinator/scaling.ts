@@ -67,7 +67,7 @@ export interface CopyPlacement {
   /** Members that may be given replicas. */
   candidates(map: ClusterMap, nowMs: number): readonly MemberId[]
   /**
-   * Returns commands that assign replicas to some of `members`. `repair` only replaces missing copies; `balance` also
+   * Returns commands that assign replicas to some of `members`. `repair` only replaces missing replicas; `balance` also
    * evens out their spread.
    */
   placeCopies(
@@ -87,8 +87,8 @@ export interface CopyPlacement {
     nowMs: number
   ): readonly MemberId[]
   /**
-   * Returns a function that finds a member among `to` on which a new copy of the partition would probably never be
-   * complete. The coordinator would withdraw such a copy immediately.
+   * Returns a function that finds a member among `to` on which a new replica of the partition would probably never be
+   * complete. The coordinator would withdraw such a replica immediately.
    */
   takeBackCheck(
     map: ClusterMap,
@@ -96,7 +96,7 @@ export interface CopyPlacement {
   ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined
   /**
    * Returns a function that says whether all of the given partitions may begin to move to the given members now. The
-   * function counts the moves under way, and those that it has allowed in earlier calls.
+   * function counts the moves in progress, and those that it has allowed in earlier calls.
    */
   throttle(
     map: ClusterMap,
@@ -212,7 +212,7 @@ export class Scaling {
   /**
    * The placement changes that the coordinator would also make without a plan. A plan that is being cancelled may give
    * up on a member (see `#isAwaited`). Changes that need such a member are left out, because the plan would undo them
-   * immediately. So are those of partitions that are being merged: the map refuses them, and they could crowd the
+   * immediately. So are those of partitions that are being merged: the map rejects them, and they could crowd the
    * command that ends the merge out of its log.
    */
   #placeCopies(map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
@@ -231,9 +231,9 @@ export class Scaling {
 
   /**
    * Whether a partition is being copied: one of its desired members is a learner that lacks data, is present, and
-   * stores what it is sent. This counts as progress, because a large copy takes longer than any other step. Even a
+   * stores what it is sent. This counts as progress, because a large replica takes longer than any other step. Even a
    * settled partition (one with its desired roles and buckets) may be in this state, because a learner gets its role
-   * before it has all data. Returns false if this copy alone cannot complete the step: the partition has lost its
+   * before it has all data. Returns false if this replica alone cannot complete the step: the partition has lost its
    * quorum, or another desired member is absent and not a voter yet.
    */
   #isBeingCopied(map: ClusterMap, partition: MapPartition): boolean {
@@ -277,7 +277,7 @@ export class Scaling {
       const kept = placement.keepingVotes(map, partition, reachableOf(partition.replicas), nowMs)
       // The partition may be in the middle of a move that replaces one of its voters. If the new member is dropped,
       // `kept` falls back on the old voter, unless that voter is leaving or already removed. In that case the move is
-      // redirected to another member. The move is already under way, so it is not throttled again.
+      // redirected to another member. The move is already in progress, so it is not throttled again.
       const to =
         repairs === undefined || kept.length === partition.replicas.length
           ? kept
@@ -329,7 +329,7 @@ export class Scaling {
         continue
       const stuck = [left, right].find((partition) => this.#parts.problems.isWithoutQuorum(partition))
       if (stuck !== undefined) {
-        // `stuck` cannot move, and placing its neighbour on the same members could cost the neighbour a copy
+        // `stuck` cannot move, and placing its neighbour on the same members could cost the neighbour a replica
         progress.waitingFor = this.#parts.problems.ofQuorum(map, stuck)
         continue
       }
@@ -355,7 +355,7 @@ export class Scaling {
         continue
       }
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
-      // Do not place a copy that the repair at the top of this method would withdraw again. Otherwise the map would
+      // Do not place a replica that the repair at the top of this method would withdraw again. Otherwise the map would
       // change hundreds of times a second (simulator, --scaling 4).
       const refusing = refusedBy(target)
       if (refusing !== undefined) {
@@ -383,10 +383,11 @@ export class Scaling {
 
   /**
    * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer
-   * copies, those of the right one. A member is replaced if its new copy would be withdrawn immediately, or if the plan
-   * does not wait for it, or if another spreads the copies over more zones. The replacement is preferably a member that
-   * already holds one of the two partitions. Dropping the member without a replacement would cost both partitions a
-   * copy. A partition with three copies would then go from three voters to one, because only one of two copies votes.
+   * replicas, those of the right one. A member is replaced if its new replica would be withdrawn immediately, or if the
+   * plan does not wait for it, or if another spreads the replicas over more zones. The replacement is preferably a
+   * member that already holds one of the two partitions. Dropping the member without a replacement would cost both
+   * partitions a replica. A partition with three replicas would then go from three voters to one, because only one of
+   * two replicas votes.
    */
   #common(
     map: ClusterMap,
@@ -465,7 +466,7 @@ export class Scaling {
 
   /**
    * Checks, before a partition is sealed, whether every member that the plan waits for is likely to store the seal.
-   * Returns undefined if so, and otherwise the obstacle, as text for operators.
+   * Returns undefined if so, and otherwise the blocker, as text for operators.
    */
   #findObstacle(
     map: ClusterMap,
@@ -477,7 +478,7 @@ export class Scaling {
     for (const member of members) {
       if (!this.#isAwaited(map, plan, member, nowMs)) continue
       if (!this.#parts.attendance.isPresent(member)) return `${nameOf(map, member)} cannot be reached`
-      // A plan that is being cancelled does not wait for an incomplete copy, which may never be completed.
+      // A plan that is being cancelled does not wait for an incomplete replica, which may never be completed.
       if (plan.state === 'running' && this.#parts.reports.of(partition.id)?.incomplete?.includes(member) === true)
         return `${nameOf(map, member)} does not have all data of partition ${map.partitions.findIndex(({ id }) => id === partition.id)} yet`
       const problem = this.#laggards.sealProblemOf(map, partition, member)
@@ -575,7 +576,9 @@ export class Scaling {
     return commands
   }
 
-  /** Changes the desired placement of partitions to these members, once all members that get a new copy are present. */
+  /**
+   * Changes the desired placement of partitions to these members, once all members that get a new replica are present.
+   */
   #placeOn(
     map: ClusterMap,
     partitions: readonly MapPartition[],

@@ -8,7 +8,7 @@ import type { Gateway } from '../requests/gateway.js'
 import { inParallel } from '../operations/bucket-requests.js'
 import type { CoordinatorClient } from './coordinator-client.js'
 
-/** How many partitions are asked at a time to confirm a revocation. */
+/** How many partitions confirm a revocation concurrently. */
 const CONFIRMING_COUNT_MAX = 64
 
 export interface SeenChangeParts {
@@ -21,7 +21,7 @@ export interface SeenChangeParts {
 
 /** A change of who may use the cluster. */
 interface SeenChange<Command> {
-  /** Whether the answer waits until every partition has confirmed the change. */
+  /** Whether the response waits until every partition has confirmed the change. */
   readonly needsConfirmation: boolean
   commandFor(map: ClusterMap): Command | KvErrorDetail
   /** Whether a map has the command's effect. */
@@ -29,8 +29,8 @@ interface SeenChange<Command> {
 }
 
 /**
- * Asks the coordinator for a change. The answer waits until this node's own map shows the change, but not beyond the
- * timeout. So the client's next request to this node already meets it.
+ * Requests a change from the coordinator. The response waits until this node's own map shows the change, but not beyond
+ * the timeout. So the client's next request to this node already observes the change.
  */
 export function changeAndSee<Command extends MapCommand>(
   parts: SeenChangeParts,
@@ -65,9 +65,9 @@ export function changeAndSee<Command extends MapCommand>(
 }
 
 /**
- * Commits an entry in each partition. No node takes that without this node's revocations, so afterwards they are on the
- * disks of a majority, and every later master knows them (`../DESIGN.md`, "When rights end"). A partition that is split
- * off later gets them with the entry that splits it.
+ * Commits an entry in each partition. No node accepts the entry without this node's revocations, so afterwards they are
+ * on the disks of a majority, and every later master knows them (`../DESIGN.md`, "Revoking permissions"). A partition that
+ * is split off later gets them with the entry that splits it.
  */
 function confirmRevocations(
   { gateway, turn }: SeenChangeParts,

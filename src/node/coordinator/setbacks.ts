@@ -1,26 +1,26 @@
 import { Backoff, doubling } from '../../base/index.js'
 
 /**
- * How long a reported problem counts (is assumed to still exist), in ms. After that, the failed operation is tried
- * again, because only a trial can show whether the problem has ended.
+ * How long a reported failure counts (is assumed to still exist), in ms. After that, the failed operation is tried
+ * again, because only a trial can show whether the failure has ended.
  */
 const COUNTS_MS = 60_000
 /**
- * Each time a problem is found again, it counts for twice as long, up to this maximum. Retries are costly: while the
- * problem lasts, each one starts copying a replica and cannot finish.
+ * Each time a failure is found again, it counts for twice as long, up to this maximum. Retries are costly: while the
+ * failure lasts, each one starts copying a replica and cannot finish.
  */
 const COUNTS_MS_MAX = 3_600_000
 
 interface Setback<Subject> {
   readonly subject: Subject
   readonly reportedMs: number
-  /** The problem counts for its `delayMs` after the report. */
+  /** The failure is assumed to persist for `delayMs` after the report. */
   readonly backoff: Backoff
 }
 
 /**
- * Tracks problems that masters report, such as a broken link between two nodes. Such a problem can end
- * without anyone noticing.
+ * Tracks failures that masters report, such as a broken link between two nodes. Such a failure can end without anyone
+ * noticing.
  */
 export class Setbacks<Subject> {
   readonly #isSame: (one: Subject, other: Subject) => boolean
@@ -28,7 +28,7 @@ export class Setbacks<Subject> {
   #known: ReadonlyArray<Setback<Subject>> = []
   #nowMs = -Infinity
 
-  /** @param noticedAfterMs how long a problem has to last before a master reports it, in ms */
+  /** @param noticedAfterMs how long a failure has to last before a master reports it, in ms */
   constructor(isSame: (one: Subject, other: Subject) => boolean, noticedAfterMs: number) {
     this.#isSame = isSame
     this.#noticedAfterMs = noticedAfterMs
@@ -42,7 +42,7 @@ export class Setbacks<Subject> {
   }
 
   /**
-   * Drops old problems. A problem that no longer counts is kept for some time: if a master reports it again in that
+   * Drops old failures. A failure that no longer counts is kept for some time: if a master reports it again in that
    * time, it probably never ended.
    */
   tick(nowMs: number): void {
@@ -53,7 +53,7 @@ export class Setbacks<Subject> {
       )
   }
 
-  /** A problem has probably ended. It does not count until it is reported again. */
+  /** A failure has probably ended. It does not count until it is reported again. */
   ended(subject: Subject): void {
     this.#known = this.#known.map((each) =>
       this.#isSame(each.subject, subject)
@@ -62,7 +62,7 @@ export class Setbacks<Subject> {
     )
   }
 
-  /** The problems that count now. */
+  /** The failures that are assumed to persist now. */
   get current(): readonly Subject[] {
     return this.#known.length === 0
       ? []

@@ -17,9 +17,9 @@ import type { Coordinator } from './coordinator.js'
 const RECHECK_MS = 20
 
 /**
- * A no-op command, for a log entry that only records requests to change settings. It asks to finish a plan (resharding)
- * begun in epoch 1 of the cluster map. No plan begins in that epoch, so the command has no effect in any version of
- * this software.
+ * A no-op command, for a log entry that only records requests to change settings. It finishes a plan (resharding) begun
+ * in epoch 1 of the cluster map. No plan begins in that epoch, so the command has no effect in any version of this
+ * software.
  */
 const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
 
@@ -36,7 +36,7 @@ export type SettingsAnswer = Answered<'settings'>
 export class SettingsService {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
-  /** The decision that is proposed but not yet committed. The node that asked gets its answer after the commit. */
+  /** The decision that is proposed but not yet committed. The requesting node gets its response after the commit. */
   #proposed: { readonly refusal: string; readonly answer: (answer: SettingsAnswer) => void } | undefined
   #nowMs = 0
 
@@ -60,8 +60,8 @@ export class SettingsService {
   }
 
   /**
-   * @param from the node that asks, or undefined if it is this one
-   * @param answer is called at most once. It is not called if this node cannot answer now
+   * @param from the requesting node, or undefined if it is this one
+   * @param answer is called at most once. It is not called if this node cannot respond now
    */
   consider(
     { file }: Asked<'settings'>,

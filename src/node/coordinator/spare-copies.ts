@@ -7,22 +7,22 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { groupAt } from './plan-steps.js'
 
 /**
- * A partition's desired placement lists the members that should hold its copies (replicas). If it lists too few, the
- * partition's master keeps existing copies on other members as spares. This interface says how many
- * copies are needed, and which members can keep a spare.
+ * A partition's desired placement lists the members that should hold its replicas. If it lists too few, the partition's
+ * master keeps existing replicas on other members as spares. This interface says how many replicas are needed, and
+ * which members can keep a spare.
  */
 export interface SpareCopies {
   /**
-   * How many copies the partition should have. The desired placement may list fewer members than this, if too few
+   * How many replicas the partition should have. The desired placement may list fewer members than this, if too few
    * members of the cluster are present or expected to return.
    */
   readonly copyCount: number
-  /** Whether a member is allowed to keep a copy: the member is in the cluster map, and is not leaving. */
+  /** Whether a member is allowed to keep a replica: the member is in the cluster map, and is not leaving. */
   mayKeep(member: MemberId): boolean
 }
 
 /**
- * The rules for a partition's spare copies, according to the cluster map. The system partition needs no spares: it
+ * The rules for a partition's spare replicas, according to the cluster map. The system partition needs no spares: it
  * holds only the map, which can be recovered from any member.
  */
 export function spareCopiesOf(map: ClusterMap, partition: PartitionId): SpareCopies {
@@ -36,11 +36,11 @@ export function spareCopiesOf(map: ClusterMap, partition: PartitionId): SpareCop
 }
 
 /**
- * A Raft group's voters and learners, for comparison with the desired ones. Learners that only hold spare copies are
- * left out: they stay for as long as the desired placement has too few copies, and the group must still count as
+ * A Raft group's voters and learners, for comparison with the desired ones. Learners that only hold spare replicas are
+ * left out: they stay for as long as the desired placement has too few replicas, and the group must still count as
  * matching that placement.
- * @param lostCount how many members of `desired` do not count as copies: they have stopped answering the master, and
- * had no copy before they stopped
+ * @param lostCount how many members of `desired` do not count as replicas: they have stopped responding to the master,
+ * and had no replica before they stopped
  */
 export function withoutSpares(
   { voters, learners }: GroupRoles,

@@ -6,8 +6,8 @@ import { changeAndSee } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
 /**
- * No token has it. A name that this node does not know is revoked with it, so that the coordinator says whether there
- * is such a token.
+ * A hash that no token has. It is used to revoke a name that this node does not know, so that the coordinator decides
+ * whether the token exists.
  */
 const NO_HASH = '0'.repeat(64)
 

@@ -11,8 +11,8 @@ import type { Replica } from '../replicas/replica.js'
 import type { ReportedPlacement } from './master-reports.js'
 
 /**
- * After this many ms without a master, a partition's failure tolerance counts as 0. Elections and
- * hand-overs take less time.
+ * After this many ms without a master, a partition's failure tolerance counts as 0. Elections and leadership transfers
+ * take less time.
  */
 const ELECTION_MS_MAX = 5000
 /**
@@ -29,7 +29,7 @@ export interface ToleranceView {
   reportOf(partition: PartitionId): Pick<GroupPlacement, 'voters' | 'full' | 'silent' | 'unavailable'> | undefined
   /** Whether a member's process is certainly running, and its disk does not hang. */
   isRunning(member: MemberId): boolean
-  /** Whether a member's copy of a partition is known to be damaged, to lack values, or to differ from the others. */
+  /** Whether a member's replica of a partition is known to be damaged, to lack values, or to differ from the others. */
   isFaulty(partition: PartitionId, member: MemberId): boolean
   /**
    * Whether the failure detector considers a member present. The detector notices a lost member seconds later than
@@ -56,10 +56,10 @@ export interface ToleranceView {
  *   Raft configuration, and the lower number is used. So an uncommitted change cannot raise the tolerance. Without such
  *   a replica, the voters come from the master's last report.
  * - A voter does not count if the partition's master does not hear from it, or if its replica has lost its log.
- * - A voter does not count if its copy is not whole. It still votes, but cannot replace another copy.
+ * - A voter does not count if its replica is not intact. It still votes, but cannot replace another replica.
  * - A voter whose disk is nearly full accepts no `set` requests, so it counts as a voter only in the system partition.
  * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
- * - Members that have no direct way to each other must keep a relay, whether or not they share a partition.
+ * - Members that have no direct route to each other must keep a relay, whether or not they share a partition.
  */
 export function failureTolerance(view: ToleranceView): number | undefined {
   if (view.map === undefined) return 0
@@ -99,7 +99,7 @@ export function zoneTolerance(view: ToleranceView, reported: () => NeededZones |
 
 /**
  * Calls `visit` for each set of voters whose quorum is needed, with those that work, and how many of them may fail.
- * That is negative if the group does not work now.
+ * That number is negative if the group does not work now.
  * @returns false if the voters of some partition are not known here, so that its desired ones were taken
  */
 function visitQuorums(

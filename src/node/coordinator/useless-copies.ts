@@ -2,8 +2,8 @@ import { LeakyCounter } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 
 /**
- * How long each follower's copy of a partition has been useless (for example, unreadable or too large for the disk), as
- * of `atMs`.
+ * How long each follower's replica of a partition has been useless (for example, unreadable or too large for the disk),
+ * as of `atMs`.
  */
 export interface UselessCopies {
   readonly atMs: number
@@ -11,10 +11,10 @@ export interface UselessCopies {
 }
 
 /**
- * For each copy that is useless now, adds the time that has passed since the last call. For every other copy, subtracts
- * the same amount, so that a copy that fails again soon after each repair is noticed too.
+ * For each replica that is useless now, adds the time that has passed since the last call. For every other replica,
+ * subtracts the same amount, so that a replica that fails again soon after each repair is noticed too.
  * @param known must not be used afterwards
- * @param msMax the cap on each copy's total, in ms
+ * @param msMax the cap on each replica's total, in ms
  */
 export function addUseless(
   known: UselessCopies | undefined,

@@ -10,7 +10,7 @@ import type { StoreContext } from './bucket-requests.js'
 import { stepBucket } from './programs.js'
 import type { Programs } from './programs.js'
 
-/** A longer wait is renewed after this many ms. That ends it if its client's rights have ended. */
+/** A longer wait is renewed after this many ms. The renewal fails if the client's permissions have been revoked. */
 const WAIT_MS_MAX = 60_000
 const CANCEL_TIMEOUT_MS = 1000
 const STOPPED: KvErrorDetail = { code: 'stopping' }
@@ -21,7 +21,7 @@ const TOO_SLOW: KvErrorDetail = { code: 'read_timeout', reason: "the master's of
  */
 const CLAIM_DELAY_TURNS = 2
 
-/** One blocking command, from its arrival to its answer. */
+/** One blocking command, from its arrival to its response. */
 interface Blocked {
   readonly request: BlockingRequest
   readonly options: StoreOptions
@@ -32,17 +32,17 @@ interface Blocked {
   step: ProgramStep
   /** For a command that only reads: the revision at which it has found nothing. */
   after: Revision | undefined
-  /** The query with which it waits at the master, unless it is being tried. */
+  /** The query with which the command waits at the master. Undefined while the command is being executed. */
   waiting: ClientRequest | undefined
   isCancelled: boolean
-  /** Since when all its claims have been late. */
+  /** The start of the command's current series of late claims. */
   lateSinceMs: number | undefined
 }
 
 /**
- * Carries out `StoreApi.runBlocking`. A command waits at the master as a query, which changes nothing and holds no
+ * Executes `StoreApi.runBlocking`. A command waits at the master as a query, which changes nothing and holds no
  * sequence number. When the master wakes it, it is tried as an ordinary program. So an element is only taken for a
- * client that is still there (`../replicas/DESIGN.md`, "Blocking commands").
+ * client that is still connected (`../replicas/DESIGN.md`, "Blocking commands").
  */
 export class BlockedCommands {
   readonly #node: StoreContext
@@ -79,13 +79,13 @@ export class BlockedCommands {
       lateSinceMs: undefined
     }
     this.#all.set(request, blocked)
-    // A reader of streams has to know first from where on it waits.
+    // A stream read runs once first, to find the position after which it waits.
     if (request.type === 'stream') this.#try(blocked)
     else this.#wait(blocked)
   }
 
   #problem({ keys }: BlockingRequest): KvErrorDetail | undefined {
-    // The other half is for the commands that will wake them.
+    // Blocked commands get half of the request limit. The rest is for the commands that will wake them.
     if (2 * this.#all.size >= this.#node.options.tuning.requestsMax)
       return { code: 'overloaded', reason: `${this.#all.size} commands are blocked`, retryAfterSeconds: 1 }
     if (keys.length > WAIT_KEY_COUNT_MAX)
@@ -95,7 +95,7 @@ export class BlockedCommands {
     return problem
   }
 
-  /** Ends a command with the failure `stopping`, unless it is just being tried, and finds something. */
+  /** Fails a command with `stopping`, unless an attempt is in flight and finds an element. */
   cancel(request: BlockingRequest): void {
     const blocked = this.#all.get(request)
     if (blocked === undefined || blocked.isCancelled) return
@@ -103,7 +103,7 @@ export class BlockedCommands {
     if (blocked.waiting !== undefined) this.#node.gateway.withdraw(blocked.waiting, STOPPED)
   }
 
-  /** Before the node stops. */
+  /** Cancels all blocked commands, before the node stops. */
   cancelAll(): void {
     for (const request of this.#all.keys()) this.cancel(request)
   }
@@ -124,7 +124,7 @@ export class BlockedCommands {
   }
 
   #acceptOffer(blocked: Blocked): void {
-    // A stream's reader consumes nothing.
+    // A stream read consumes nothing, so it needs no claim delay.
     if (blocked.request.type === 'stream') this.#try(blocked)
     else this.#offered.push({ blocked, dueTurn: this.#turnCount + CLAIM_DELAY_TURNS })
   }
@@ -160,7 +160,7 @@ export class BlockedCommands {
     const { gateway, turn } = this.#node
     const { bucket, options } = blocked
     const waitMs = Math.min(WAIT_MS_MAX, this.#leftMs(blocked))
-    // In whole seconds, because the gateway keeps one list for each timeout in use.
+    // Rounded up to seconds, because the gateway keeps one list for each timeout in use.
     const timeoutMs = 1000 * Math.ceil((waitMs + options.timeoutMs) / 1000)
     const query = this.#query(blocked, waitMs, timeoutMs)
     blocked.waiting = gateway.query(
@@ -192,7 +192,10 @@ export class BlockedCommands {
     this.#programs.run({ database, protocol, steps: [step] }, options, tried, ticket)
   }
 
-  /** The command has found nothing. @param isExpected whether the master may keep its place in the line */
+  /**
+   * Continues a command whose attempt found nothing. @param isExpected whether the master may be keeping its position
+   * in the wait queue
+   */
   #goOn(blocked: Blocked, isExpected: boolean): void {
     if (blocked.isCancelled) return this.#fail(blocked, failure(STOPPED))
     if (this.#leftMs(blocked) > 0) return this.#wait(blocked)
@@ -213,7 +216,10 @@ export class BlockedCommands {
     this.#end(blocked, given)
   }
 
-  /** Otherwise the master would wait for this command, and then take this whole node for stalled. */
+  /**
+   * Withdraws the command from the master's wait queue. Otherwise the master would wait for it, and then consider this
+   * node stalled.
+   */
   #leaveLine(blocked: Blocked): void {
     const { gateway, turn } = this.#node
     const query = { ...this.#query(blocked, 0, 0), keys: [] }

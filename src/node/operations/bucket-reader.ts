@@ -12,11 +12,11 @@ import type { PageLimits, PagePart, RunRead } from './page-merge.js'
 import { foundOf, STRETCH_BYTES } from './stretch.js'
 import type { Known, Stretch, Subject } from './stretch.js'
 
-/** Each read of a bucket in a scan asks for this many times the keys of the one before, as far as memory allows. */
+/** Each read of a bucket in a scan requests this many times the keys of the one before, as far as memory allows. */
 const GROWTH_FACTOR = 3
 /**
- * A bucket in which expired keys were met is read further ahead, by this many records for each of them, but by
- * `EXPIRED_AHEAD_MAX` in a whole round.
+ * A bucket with expired keys is read further ahead: by this many records per expired key, and at most
+ * `EXPIRED_AHEAD_MAX` per round.
  */
 const EXPIRED_FACTOR = 3
 const EXPIRED_AHEAD_MAX = 10_000
@@ -26,10 +26,12 @@ const REPEATED_PAGES_MAX = 8
 /** One read of a round, as it was planned at the round's moment. */
 export interface PlannedRead {
   readonly asked: RunRead<Bucket>
-  /** Undefined if memory has the whole answer. */
+  /** The disk read. Undefined if the cache has the complete result. */
   readonly disk: BucketRead | undefined
   readonly known: Known
-  /** The stretch that the read will fill, the one that this continues, and the keys that it takes over from that. */
+  /**
+   * The cached range that the read will fill, the preceding range, and the keys carried over from the preceding range.
+   */
   readonly next?: { readonly stretch: Stretch; readonly before: Stretch | undefined; readonly keys: FoundKey[] }
 }
 
@@ -37,19 +39,19 @@ const NOTHING_KNOWN: Known = { keys: [], end: 'stretch' }
 const ALL_KEYS = spanOf({})
 const NO_KEYS: PagePart = { keys: [], after: undefined }
 
-/** Carries out one query's reads of buckets: from the stretches in memory, and behind them from the disk. */
+/** Executes one query's bucket reads: from cached ranges first, and from the disk beyond their ends. */
 export class BucketReader {
   readonly #cache: ListingCache
   readonly #queue: RequestQueue
   readonly #query: ScanQuery
-  /** What is left of the query's span. */
+  /** The unread part of the query's span. */
   readonly #span: KeySpan
   readonly #isOneBucket: boolean
   /** A walk in the order `any` finishes bucket after bucket, and has nothing to read ahead. */
   readonly #usesCache: boolean
   /**
-   * A first page of many buckets may well be the last. So at first, only those of its reads are kept that have reached
-   * the end of the span, which may lie before many deleted keys.
+   * Whether this is a first page over many buckets that was not requested recently. It may be the only page, so only
+   * reads that reach the end of the span are cached: they may have skipped many deleted keys.
    */
   readonly #isFirstTime: boolean
   readonly #values: Subject['values']
@@ -80,8 +82,8 @@ export class BucketReader {
   }
 
   /**
-   * Notes that a bucket has no keys now. Its next keys then need no read, which would have to pass over all that was
-   * ever deleted there.
+   * Caches that a bucket is empty. Listing its future keys then needs no disk read, which would have to skip all its
+   * tombstones.
    */
   noteEmpty(bucket: Bucket): void {
     if (!this.#usesCache || this.#aheadBytes < STRETCH_BYTES) return
@@ -92,8 +94,8 @@ export class BucketReader {
   }
 
   /**
-   * The answer from memory, if that has one. One of many buckets may answer with fewer keys than it was asked for,
-   * because the merge may need no more. A page of a single bucket is from one moment.
+   * Returns the result from the cache, if possible. In a multi-bucket scan it may have fewer keys than requested,
+   * because the merge may need no more. A single-bucket page is from one point in time.
    */
   fromMemory(asked: RunRead<Bucket>, timeMs: number): PagePart | undefined {
     this.#share ??= asked
@@ -102,7 +104,10 @@ export class BucketReader {
     return this.#withoutExpired(asked, partOf(known), timeMs)
   }
 
-  /** To be called at the moment that the disk's reads see. @param readCount how many reads the round has */
+  /**
+   * Plans a read. Must be called on the same state that the disk read will see. @param readCount the number of reads in
+   * the round
+   */
   plan(asked: RunRead<Bucket>, readCount: number): PlannedRead {
     const { database, reverse, after } = this.#query
     const subject = this.#subjectOf(asked.run.source)
@@ -124,7 +129,7 @@ export class BucketReader {
       givesDamage: true
     }
     if (!this.#usesCache) return { asked, disk, known }
-    // The new stretch keeps what the query has read, because the page may end before it.
+    // The new cached range keeps what the query has read, because the page may end before it.
     const { passed, keys = [] } = before?.divide(this.#span) ?? {}
     const whole = before === undefined ? span : withStart(span, startOf(before.span, reverse), reverse)
     const stretch = this.#cache.begin(subject, spanAfter(whole, passed, reverse), this.#aheadBytes)
@@ -134,7 +139,7 @@ export class BucketReader {
     return { asked, disk, known, next: { stretch, before, keys } }
   }
 
-  /** Ends a planned read that has no use. */
+  /** Cancels a planned read whose result will not be cached. */
   cancel({ next }: PlannedRead): void {
     if (next !== undefined) this.#cache.drop(next.stretch)
   }
@@ -187,7 +192,7 @@ export class BucketReader {
     const stretch = this.#usesCache ? this.#cache.find(this.#subjectOf(asked.run.source), span, choice) : undefined
     if (stretch === undefined) return { stretch, known: NOTHING_KNOWN }
     if (asked.after === undefined) stretch.keptCount = REPEATED_PAGES_MAX
-    // Objects take three times the memory, which the stretches of 1,024 buckets do not have.
+    // Only single-bucket scans cache key objects: these take three times the memory, too much for 1,024 buckets.
     stretch.isRepeated ||= this.#isOneBucket && stretch.keptCount > 1
     const countMax = asked.countMax + EXPIRED_FACTOR * (this.#expiredCounts.get(asked.run.source) ?? 0)
     const known = this.#cache.read(
@@ -201,8 +206,8 @@ export class BucketReader {
   }
 
   /**
-   * How much to read of the disk. A query's first read of a bucket goes by the scan's progress and the memory, and not
-   * by what the merge asks for: to save rounds, that asks for more than it is likely to need.
+   * The limits of a disk read. A query's first read of a bucket is sized by the scan's progress and the cache's memory,
+   * not by the merge's request, which overestimates to save rounds.
    */
   #limitsOf(
     asked: RunRead<Bucket>,
@@ -218,7 +223,7 @@ export class BucketReader {
     const span = spanAfter(this.#query.span, asked.after, asked.reverse)
     if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
     const share = this.#share ?? asked
-    // A quarter of a bucket's share of the bytes is what it has in an average page.
+    // In an average page, a bucket uses a quarter of its share of the bytes.
     return {
       span,
       countMax: Math.max(Math.min(countMax, share.countMax), aheadCount),
@@ -236,7 +241,7 @@ export class BucketReader {
 
 const partOf = ({ keys, end }: Known): PagePart => ({ keys, after: end === 'span' ? undefined : keys.at(-1)?.key })
 
-/** The same array if no key has expired, which is usual. */
+/** Filters out expired keys. Returns the same array in the usual case that there are none. */
 function withoutExpired(keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
   for (const found of keys) if (hasEnded(found, timeMs)) return keys.filter((each) => !hasEnded(each, timeMs))
   return keys

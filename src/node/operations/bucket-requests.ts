@@ -1,6 +1,4 @@
-/**
- * What scans, counts and clears have in common: they concern a range of buckets, which several partitions may share.
- */
+/** Helpers for scans, counts and clears. These concern a range of buckets, which several partitions may share. */
 import { toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
@@ -16,7 +14,7 @@ import type { Gateway } from '../requests/gateway.js'
 import type { Listings } from './listings.js'
 import type { NumberedPlaces } from './numbered-places.js'
 
-/** The context in which clients' calls are carried out. */
+/** The context in which clients' calls are executed. */
 export interface StoreContext extends ClusterContext {
   readonly gateway: Gateway
   readonly answers: DeferredAnswers
@@ -24,7 +22,7 @@ export interface StoreContext extends ClusterContext {
   readonly listings: Listings
 }
 
-/** Why a node without a map takes no call. */
+/** Returns the error for a call to a node without a cluster map, or undefined if there is a map. */
 export const mapProblem = ({ map }: ClusterView): KvErrorDetail | undefined =>
   map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
 
@@ -48,8 +46,8 @@ export function bucketsOf(database: number | 'all', prefix?: Uint8Array): Bucket
 }
 
 /**
- * Divides buckets as this node's map does. If the map is outdated, a partition answers for the beginning of a piece
- * only (`restOf`).
+ * Splits a bucket range by the partitions in this node's map. If the map is outdated, a partition's response covers
+ * only the start of its subrange (`restOf`).
  */
 export function piecesOf({ cluster: { map } }: StoreContext, buckets: BucketRange): BucketRange[] {
   const pieces: Array<{ readonly first: Bucket; last: Bucket }> = []
@@ -62,11 +60,11 @@ export function piecesOf({ cluster: { map } }: StoreContext, buckets: BucketRang
   return pieces
 }
 
-/** The buckets that are left when a partition has answered for those up to `last`. */
+/** The buckets that are left when a partition has responded for those up to `last`. */
 export const restOf = (buckets: BucketRange, last: Bucket): BucketRange | undefined =>
   last < buckets.last ? { first: toBucket(last + 1), last: buckets.last } : undefined
 
-/** No correct peer answers for buckets that it was not asked about. */
+/** Checks that a response covers only requested buckets, as that of any correct peer does. */
 export function coverageProblem(buckets: BucketRange, last: Bucket): KvErrorDetail | undefined {
   if (last >= buckets.first && last <= buckets.last) return undefined
   return {
@@ -75,7 +73,7 @@ export function coverageProblem(buckets: BucketRange, last: Bucket): KvErrorDeta
   }
 }
 
-/** The time by which all requests of one call have to be answered. */
+/** The time by which all requests of one call have to be completed. */
 export class Deadline {
   readonly #node: StoreContext
   readonly #options: StoreOptions
@@ -101,7 +99,7 @@ export class Deadline {
     return this.#node.turn.nowMs >= this.atMs - this.#options.timeoutMs / 2
   }
 
-  /** Asks the partition that has the first of the query's buckets. `done` may be called before this returns. */
+  /** Queries the partition that has the first of the query's buckets. `done` may be called before this returns. */
   query<Asked extends ScanQuery | CountQuery>(
     query: Asked,
     done: (result: (QueryResult & { readonly kind: Asked['kind'] }) | Failed) => void

@@ -56,7 +56,7 @@ export class BucketWalk {
     const { span, reverse } = this.#limits
     const reads: Array<RunRead<Bucket>> = []
     const likelyReach = Math.max(1, this.#passedCount / this.#keys.length)
-    // While one bucket takes several rounds, it is in vain to read those behind it.
+    // While one bucket takes several rounds, reading later buckets is wasted work.
     this.#reach = this.bucket === this.#roundBucket ? 1 : Math.min(likelyReach, this.#reach * REACH_FACTOR)
     this.#roundBucket = this.bucket
     let leftCount = Math.ceil(remaining.countMax * this.#reach)
@@ -69,7 +69,7 @@ export class BucketWalk {
     return reads
   }
 
-  /** Takes the results of a round in order. Those behind a bucket that is not finished are dropped. */
+  /** Takes the results of a round in order. Results after an unfinished bucket are dropped. */
   add(run: Run<Bucket>, { keys, after }: PagePart): void {
     const remaining = this.#remaining
     if (remaining === undefined || run !== this.#runs[0]) return

@@ -21,17 +21,20 @@ import type { Page, PageRequest } from './scan-page.js'
 import { firstPageOf } from './scans.js'
 import type { Scans } from './scans.js'
 
-/** How many commands of one clear, or of one lane of a prefix, are under way at a time. */
+/** How many commands of one clear, or of one lane of a prefix, are in progress at a time. */
 const COMMAND_COUNT_MAX = 64
 /** The buckets of a prefix are divided among this many lanes, which keep several masters busy. */
 const LANE_COUNT = 4
 /**
- * A lane's first page has the least number of keys. The number doubles while a page takes less than this share of the
- * timeout, and is halved otherwise: deletions get only the time that other clients leave.
+ * Keys per page of a lane, starting at `min`. The number doubles while a page takes less than a set share of the
+ * timeout, and is halved otherwise: deletions are throttled in favour of other clients.
  */
 const PAGE_KEY_COUNT = { min: 64, max: 2048 }
 const PAGE_TIMEOUT_SHARE = 1 / 8
-/** Clients' writes wait behind one block. With keys of 1 KiB it is still within `BLOCK_SIZE_BYTES_MAX`. */
+/**
+ * Keys per block of deletions. Clients' writes wait behind one block. With keys of 1 KiB a block is still within
+ * `BLOCK_SIZE_BYTES_MAX`.
+ */
 const BLOCK_KEY_COUNT = 256
 
 /** One call of `StoreApi.clear` (`DESIGN.md`, "Clears and counts"). */
@@ -68,9 +71,9 @@ export class Clearing {
   }
 
   /**
-   * The gateway repeats a command under its sequence number, and the partition with the command's first bucket then
-   * repeats its first answer, also after a split or merge. That answer says where the next command has to begin. So no
-   * bucket is cleared twice, and none is left out.
+   * The gateway retries a command under its sequence number, and the partition with the command's first bucket then
+   * repeats its first response, also after a split or merge. That response says where the next command has to begin. So
+   * no bucket is cleared twice, and none is left out.
    */
   #clearDatabase(database: number | 'all'): void {
     const deadline = new Deadline(this.#node, this.#options)
@@ -176,7 +179,10 @@ export class Clearing {
     })
   }
 
-  /** @param take takes the command's result, and returns what is wrong with it */
+  /**
+   * Sends a command to its partition's log. @param take consumes the command's result, and returns an error if it is
+   * invalid
+   */
   #log(
     bucket: Bucket,
     write: LoggedWrite & { op: 'clear' | 'block' },

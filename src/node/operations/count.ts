@@ -4,13 +4,14 @@ import { bucketsOf, Deadline, failure, inParallel, mapProblem, piecesOf, restOf 
 import type { StoreContext } from './bucket-requests.js'
 
 /**
- * How many partitions are asked at a time. All 1,024 at once would take a good part of the requests that a node admits.
+ * How many partitions are queried at a time. All 1,024 at once would take a good part of the requests that a node
+ * admits.
  */
 const QUERY_COUNT_MAX = 64
 
 /**
- * Carries out `StoreApi.count`: adds up the counts that the partitions keep. Each partition answers for a moment of its
- * own.
+ * Executes `StoreApi.count`: adds up the counts that the partitions keep. Each partition is counted at a different
+ * point in time.
  */
 export function count(
   node: StoreContext,

@@ -16,7 +16,7 @@ import type { Round } from './watched-search.js'
 
 /** One round reads from at most this many buckets. */
 const ROUND_BUCKETS_MAX = 64
-/** What a record with a short key adds to `expiryBytes`. */
+/** The bytes that a record with a short key adds to `expiryBytes`. */
 const SHORT_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 4
 /**
  * One entry removes values of about this many bytes in all, because every replica reads each value before it removes
@@ -24,28 +24,28 @@ const SHORT_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 4
  */
 const ROUND_BYTES_MAX = 1024 * 1024
 
-/** How far a bucket's order by expiry was read. */
+/** How far a bucket's expiry index was read. */
 interface ExpiryCursor {
   /**
    * Everything before this record key is removed, or its removal is in the log. Reading on from here skips the
    * database's tombstones.
    */
   from: Uint8Array
-  /** Nothing from there on ends before this time. */
+  /** No record at or after `from` expires before this time. */
   dueMs: number
-  /** Whether the last read found more that has ended than it could take. */
+  /** Whether the last read found more expired records than its limit. */
   hasBacklog: boolean
 }
 
 /**
- * Finds the records of one partition that have ended, or belong to a database that was cleared. It holds one cursor for
- * each bucket, and no keys. The cursors assume that every removal it has returned gets applied. So it has to be
+ * Finds the records of one partition that have expired, or belong to a database that was cleared. It holds one cursor
+ * for each bucket, and no keys. The cursors assume that every removal it has returned gets applied. So it has to be
  * replaced if the master or the partition's buckets change.
  */
 export class DeadRecords {
   readonly #machine: KvMachine
   readonly #expiries = new Map<Bucket, ExpiryCursor>()
-  /** Where the old generations of a bucket's database are read on. */
+  /** For each bucket and cleared database, the record key at which reading its old generations resumes. */
   readonly #cleared = new Map<string, Uint8Array>()
   readonly #watched: WatchedSearch
   /** The kinds of rounds, in the order in which they are tried. */
@@ -61,7 +61,7 @@ export class DeadRecords {
   }
 
   /**
-   * The buckets in which something may have ended by this time, the longest overdue first. Not to be called while a
+   * The buckets in which something may have expired by this time, the longest overdue first. Not to be called while a
    * round is being read.
    */
   dueBuckets(timeMs: number): Bucket[] {
@@ -100,7 +100,7 @@ export class DeadRecords {
     return undefined
   }
 
-  /** Has later rounds look at these keys, in the buckets in which something is due by this time. */
+  /** Makes later rounds check these keys, in the buckets in which something is due by this time. */
   searchWatched(watched: readonly WatchedKeys[], timeMs: number): void {
     const due = [...this.#expiries].filter(([, { dueMs }]) => dueMs <= timeMs)
     this.#watched.begin(watched, new Set(due.map(([bucket]) => bucket)))
@@ -120,7 +120,7 @@ export class DeadRecords {
     const { timeMs } = counts
     const due = this.dueBuckets(timeMs)
     if (due.length === 0) return undefined
-    // Half as much again as the average, so that one read is enough for most buckets.
+    // 1.5 times the average, so that one read is enough for most buckets.
     const expected = (1.5 * counts.expired.keyCount) / due.length
     const share = Math.ceil(Math.max(expected, countMax / Math.min(ROUND_BUCKETS_MAX, due.length)))
     const reads: BucketRead[] = []
@@ -128,8 +128,8 @@ export class DeadRecords {
     for (const bucket of due) {
       if (left === 0 || reads.length === ROUND_BUCKETS_MAX) break
       const { from, hasBacklog } = this.#cursor(bucket)
-      // Each bucket costs a seek, which takes as long as many removals. So one that is known to have much is read
-      // whole.
+      // Each bucket costs a seek, which takes as long as many removals. So a bucket with a known backlog is read
+      // completely.
       const count = Math.min(left, hasBacklog ? Math.ceil(counts.expiryBytesIn(bucket) / SHORT_ORDER_BYTES) : share)
       left -= count
       const bytesMax = (ROUND_BYTES_MAX * count) / countMax

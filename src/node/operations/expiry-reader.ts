@@ -6,33 +6,33 @@ import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { reportDamage } from './reaper.js'
 
-/** How often the replicas are looked at, and how long the reader rests after a read, in ms. */
+/** How often the replicas are checked, and how long the reader pauses after a read, in ms. */
 const LOOK_EVERY_MS = 1000
 const REST_MS = 10
-/** One job reads this many records, or under load this many for each key of a step of bulk work. */
+/** One job reads this many records, or under load this many for each key of a background step. */
 const RECORD_COUNT_MAX = 4096
 const RECORDS_PER_KEY = 4
-/** A bucket's seek is worth this many records. */
+/** The minimum number of records to read from a bucket, to amortize the seek. */
 const BUCKET_RECORD_COUNT_MIN = 64
 const JOB_BYTES_MAX = 1024 * 1024
 
 /**
- * Reads the order by expiry for the replicas whose `ExpiredKeys` lack what is going to expire soon: after a restart, a
+ * Reads the expiry index for the replicas whose `ExpiredKeys` lack what is going to expire soon: after a restart, a
  * snapshot, a split or a merge, and where keys expire in too many different seconds. One job runs at a time.
  */
 export class ExpiryReader {
   readonly #node: ClusterContext
-  /** The replicas that may have something to read, in the order of their turns. */
+  /** The replicas that may have something to read, in round-robin order. */
   readonly #waiting = new Set<RequestQueue>()
   #lookAtMs = 0
-  /** Infinity during a job. */
+  /** The earliest time of the next read. Infinity while a read is in flight. */
   #readAtMs = 0
 
   constructor(node: ClusterContext) {
     this.#node = node
   }
 
-  /** The turns that membership and heartbeats cause are enough for the looks. */
+  /** The periodic checks need no timer: membership and heartbeats cause enough turns. */
   get nextDeadlineMs(): number {
     return this.#waiting.size === 0 ? Infinity : this.#readAtMs
   }
@@ -77,7 +77,7 @@ export class ExpiryReader {
       },
       (outcome) => {
         this.#readAtMs = this.#node.turn.nowMs + REST_MS
-        // The next look tries again.
+        // The next periodic check retries.
         if (outcome.kind === 'failed' || this.#plan(queue).length === 0) {
           take([])
           if (outcome.kind === 'failed' && outcome.isDamage && queue.replica.serves)
@@ -97,6 +97,6 @@ export class ExpiryReader {
   }
 }
 
-/** Nothing if the disk has left the read out. */
+/** Converts a read's result. Returns an empty list if the disk skipped the read. */
 const partOf = (bucket: BucketRead['bucket'], { records, rest, last }: BucketResult): OrderPart[] =>
   rest !== undefined && last === undefined ? [] : [{ bucket, records, rest: rest?.from }]

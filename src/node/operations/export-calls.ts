@@ -1,6 +1,6 @@
 /**
- * The asked node's side of a backup: has a replica hold an export, and fetches its pages from the node that holds it.
- * Keeps nothing between calls.
+ * The client-facing side of a backup: makes a replica hold an export, and fetches its pages from the node that holds
+ * it. Keeps nothing between calls.
  */
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
@@ -29,12 +29,15 @@ type Tell = (answer: ExportAnswer) => void
 
 const gone = (reason: string): ExportAnswer => failure({ code: 'export_gone', reason })
 
-/** Carries out `StoreApi.export`. */
+/** Executes `StoreApi.export`. */
 export class ExportCalls {
   readonly #node: ClusterContext
   readonly #gateway: Gateway
   readonly #held: HeldExports
-  /** None is sent twice, since a second page would queue behind the first. The client asks again. */
+  /**
+   * Page requests in flight. They are never resent, since a second page would queue behind the first. The client
+   * retries instead.
+   */
   readonly fetching: PeerRequests
 
   constructor(node: ClusterContext, calls: Calls, gateway: Gateway, held: HeldExports) {

@@ -12,21 +12,24 @@ const TIMEOUT_MS = 5000
 
 /**
  * Removes the trees of deleted collections, in the partitions that this node is the master of. It sends them programs
- * that do so, round by round, in the time that clients leave.
+ * that do so, round by round, in the time left over by client requests.
  */
 export class GarbageCollector {
   readonly #node: StoreContext
   #lookAtMs = 0
   #isBusy = false
   #underWayCount = 0
-  /** The number of rounds so far. Each begins at another stack, so that one that fails does not hold up the others. */
+  /**
+   * The number of rounds so far. Each round begins at another garbage stack, so that a failing stack does not hold up
+   * the others.
+   */
   #roundCount = 0
 
   constructor(node: StoreContext) {
     this.#node = node
   }
 
-  /** Otherwise the turns that membership and heartbeats cause are enough. */
+  /** An idle collector needs no timer: membership and heartbeats cause enough turns. */
   get nextDeadlineMs(): number {
     return this.#isBusy && this.#underWayCount === 0 ? this.#lookAtMs : Infinity
   }

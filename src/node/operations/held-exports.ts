@@ -23,21 +23,24 @@ import { HeldTrees, UnreadTree } from './held-trees.js'
 import type { MendedRecords } from './held-trees.js'
 import { spanOf } from './key-spans.js'
 
-/** Each holds the writes that were not flushed at its moment, a few MiB at most. A backup needs three at a time. */
+/**
+ * The maximum number of open exports. Each holds the writes that were not flushed at its moment, a few MiB at most. A
+ * backup needs three at a time.
+ */
 const HELD_COUNT_MAX = 16
 /**
  * An export keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all
- * within `UNREAD_MS_MAX`. The latter happens if a query was sent twice, or its answer was lost.
+ * within `UNREAD_MS_MAX`. The latter happens if a query was sent twice, or its response was lost.
  */
 export const HELD_IDLE_MS_MAX = 60_000
 const UNREAD_MS_MAX = 15_000
 /**
- * A page ends once it has about one of these. Larger pages would block the event loop for more than a
- * few ms.
+ * A page ends once it reaches about this many keys or the byte limit. Larger pages would block the event loop for more
+ * than a few ms.
  */
 const PAGE_COUNT_MAX = 2000
 const PAGE_BYTES_MAX = 512 * 1024
-/** Each start of a node has numbers of its own, so that no old number names a new export. */
+/** Each start of a node has its own range of export numbers, so that no old number names a new export. */
 const NUMBERS_PER_GENERATION = 2 ** 32
 const GENERATIONS = 2 ** 20
 /** The bytes of a collection count this many times in a page, because its trees are read without a pause. */
@@ -54,8 +57,8 @@ interface Held {
   readonly counts: Counts
   readonly isDiskFilling: () => boolean
   /**
-   * For damage beyond single records. Has the replica get a new state, if it still has the damaged one. The next export
-   * then comes from another replica.
+   * Called for damage beyond single records. Triggers a resync if the replica still has the damaged state. The next
+   * export then comes from another replica.
    */
   readonly onDamage: (reason: string) => void
   /**
@@ -87,8 +90,8 @@ function pageOf(keys: readonly SavedKey[], next: Place | undefined): RequestResu
 }
 
 /**
- * The exports that this node holds for backups. One stays valid whatever becomes of its replica, until it is released
- * or the process ends.
+ * The exports that this node holds for backups. An export stays valid whatever becomes of its replica, until it is
+ * released or the process ends.
  */
 export class HeldExports {
   readonly #node: ClusterContext
@@ -297,12 +300,12 @@ function readsFrom(counts: Counts, query: HeldQuery, place: Place): BucketRead[]
       })
     if (ranges.length > 0) remainingCount -= counts.keyCountIn(bucket) - passedCount
   }
-  // A large collection fills many pages, and each would read the keys after it in vain.
+  // A large collection fills many pages, and each would read the keys after it needlessly.
   return place.inside === undefined ? reads : reads.map((read) => ({ ...read, countMax: 1 }))
 }
 
 /**
- * Makes a page of the keys that were visible at the export's moment. A bucket that is read whole must have as many
+ * Makes a page of the keys that were visible at the export's moment. A bucket that is read completely must have as many
  * records as were counted, or some are lost.
  * @param fetched for the first damaged records, in their order. The page ends before the next one
  * @throws as `HeldTrees.part` does
@@ -380,7 +383,9 @@ function collect(
   return pageOf(keys, next)
 }
 
-/** What takes the place of a damaged record: no value if that is lost. A string says why the export has to end. */
+/**
+ * The replacement for a damaged record, without a value if the value is lost. A string says why the export has to end.
+ */
 function replaced(
   { key }: Damage,
   fetched: Fetched

@@ -9,7 +9,7 @@ import type { Damage } from '../../ports/index.js'
 import type { Fetched } from '../context/record-repairs.js'
 import type { FrozenState } from '../persistence/range-reader.js'
 
-/** What other replicas have sent in place of damaged records, by `recordText`. */
+/** Replacements from other replicas for damaged records, by `recordText`. */
 export type MendedRecords = Map<string, Fetched>
 
 /** A record of a tree is damaged, and has to be fetched. */

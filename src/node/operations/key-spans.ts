@@ -52,18 +52,18 @@ export const isEmptySpan = ({ from, to }: KeySpan): boolean => to !== undefined 
 export const isInSpan = ({ from, to }: KeySpan, key: Uint8Array): boolean =>
   (to === undefined || compareKeys(key, to) < 0) && compareKeys(key, from) >= 0
 
-/** An edge of a span lies just below its bytes. Undefined lies above all keys. */
+/** A boundary of a span, just below the key with these bytes. Undefined is above all keys. */
 type Edge = Uint8Array | undefined
 
 /** The edges at which a scan enters and leaves a span. */
 export const startOf = (span: KeySpan, reverse: boolean): Edge => (reverse ? span.to : span.from)
 export const endOf = (span: KeySpan, reverse: boolean): Edge => (reverse ? span.from : span.to)
 
-/** The span from another edge on. @param start undefined only in reverse */
+/** Returns the span with a new start. @param start undefined only in reverse */
 export const withStart = (span: KeySpan, start: Edge, reverse: boolean): KeySpan =>
   reverse ? { from: span.from, to: start } : { from: start as Uint8Array, to: span.to }
 
-/** Negative if a scan meets `one` first. */
+/** Compares two boundaries in scan order. Negative if `one` comes first. */
 export function compareEdges(one: Edge, other: Edge, reverse: boolean): number {
   const order =
     one === undefined || other === undefined

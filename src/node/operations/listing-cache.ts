@@ -8,28 +8,31 @@ import type { PageLimits, PagePart } from './page-merge.js'
 import { Stretch } from './stretch.js'
 import type { Known, Subject } from './stretch.js'
 
-/** Every write to a bucket is compared with the bucket's stretches, so there must be few. */
+/** Every write to a bucket is compared with the bucket's cached ranges, so there must be few. */
 const BUCKET_STRETCHES_MAX = 32
 /** How many queries are remembered, to recognise one that is repeated. */
 const SEEN_COUNT_MAX = 2048
-/** A stretch that no scan has used for one or two such times is dropped, so that writes no longer pay for it. */
+/**
+ * A cached range that is unused for one to two intervals of this many ms is evicted, so that writes no longer have to
+ * update it.
+ */
 const SWEEP_MS = 60_000
 /** The share of the memory that scans in progress divide among their buckets. The rest is for repeated listings. */
 const AHEAD_SHARE = 0.6
-/** With more bytes in one read, its fixed cost no longer matters. */
+/** The read-ahead limit in bytes. At this size, a read's fixed cost is already negligible. */
 const AHEAD_BYTES_MAX = 128 * 1024
 
 /**
- * The stretches of keys that scans have read, with every applied write applied to them too. So they always show the
- * applied state (`DESIGN.md`, "Scans").
+ * Caches the key ranges that scans have read. Every applied write updates them, so they always show the applied state
+ * (`DESIGN.md`, "Scans").
  */
 export class ListingCache implements OverlayObserver {
   readonly #bytesMax: number
-  /** In the order in which they are dropped if the memory is full. One that was used gets a second chance. */
+  /** All cached ranges, in eviction order (second-chance algorithm). */
   readonly #stretches = new Set<Stretch>()
-  /** The one that was used longest ago comes first. */
+  /** Each bucket's cached ranges, least recently used first. */
   readonly #byBucket = new Map<Bucket, Stretch[]>()
-  /** Those at which a scan has read ahead, and has more to read. */
+  /** The cached ranges that hold the read-ahead of an unfinished scan. */
   readonly #ahead = new Set<Stretch>()
   readonly #seen = new Set<number>()
   #sweepAtMs = 0
@@ -75,8 +78,9 @@ export class ListingCache implements OverlayObserver {
   }
 
   /**
-   * A stretch in which `span` begins, or at whose end it does.
-   * @param choice the one that was used last is found more quickly than the one that reaches farthest
+   * Finds a cached range that contains the start of `span`, or ends exactly there.
+   * @param choice `last`: the most recently used range, which is faster to find; `farthest`: the range that reaches
+   * farthest
    */
   find(subject: Subject, span: KeySpan, choice: 'last' | 'farthest'): Stretch | undefined {
     const stretches = this.#byBucket.get(subject.bucket)
@@ -97,7 +101,7 @@ export class ListingCache implements OverlayObserver {
     return best
   }
 
-  /** `Stretch.read`, which may change the stretch's size. */
+  /** `Stretch.read`, which may change the cached range's size. */
   read(stretch: Stretch, span: KeySpan, limits: Pick<PageLimits, 'countMax' | 'bytesMax'>, loggedMs: number): Known {
     this.#sizeBytes -= stretch.sizeBytes
     const known = stretch.read(span, limits, loggedMs)
@@ -107,11 +111,11 @@ export class ListingCache implements OverlayObserver {
   }
 
   /**
-   * Begins a stretch, at the moment that the read of the disk sees. The caller has to `fill` or `drop` it.
+   * Creates a cached range, on the same state that its disk read will see. The caller has to `fill` or `drop` it.
    * @param roomBytes by how much writes may make it grow
    */
   begin(subject: Subject, span: KeySpan, roomBytes: number): Stretch {
-    // The edges of a query may be views of a large frame.
+    // Copy the bounds: they may be views that keep a large frame in memory.
     const own = { from: new Uint8Array(span.from), to: span.to && new Uint8Array(span.to) }
     const stretch = new Stretch(subject, own, roomBytes)
     const stretches = this.#byBucket.get(subject.bucket) ?? []
@@ -123,8 +127,8 @@ export class ListingCache implements OverlayObserver {
   }
 
   /**
-   * Fills a stretch, unless it has been dropped meanwhile, and drops the stretches that lie within it.
-   * @param before the stretch that it continues
+   * Fills a cached range, unless it has been dropped meanwhile, and drops the cached ranges that lie within it.
+   * @param before the cached range that it continues
    */
   fill(stretch: Stretch, { keys, after }: PagePart, before?: Stretch): void {
     if (!this.#stretches.has(stretch)) return
@@ -183,7 +187,7 @@ export class ListingCache implements OverlayObserver {
 
   #trim(): void {
     if (this.#sizeBytes <= this.#bytesMax) return
-    // Somewhat more is dropped, because finding the first of a `Set` passes over the places of those that were deleted.
+    // Evict more than necessary, because each new iteration of a `Set` has to skip its deleted entries.
     for (const stretch of this.#stretches) {
       if (this.#sizeBytes <= 0.98 * this.#bytesMax) return
       if (!stretch.isUsed) this.drop(stretch)

@@ -5,39 +5,39 @@ import type { Cluster } from '../cluster/cluster.js'
 import { Slots } from './slots.js'
 
 /**
- * There are many slots, because a listing keeps its own while a partition is away. One client gets up to three quarters
- * of them.
+ * The concurrency limit. It is high, because a listing keeps its permit while a partition is unavailable. One client
+ * gets up to three quarters of the permits.
  */
 const RUNNING_MAX = 64
 /**
- * A client's small listings have a line of their own, so that they do not wait behind its large ones. This is the
- * weight of the smallest of each.
+ * The minimum weights of small and large listings. A client's small listings have their own queue, so that they do not
+ * wait behind its large ones.
  */
 const WEIGHT_MIN = { small: 1 / 32, large: 1 / 16 }
 /** How often waiting listings are checked for their deadlines, in ms. */
 const EXPIRE_EVERY_MS = 100
-/** Those that run or wait. */
+/** The maximum number of running and waiting listings. */
 const COUNT_MAX = 4096
 /**
- * The listings of one line that are in progress ask for at most this many keys together. Their answers may all come in
- * one turn, and then take some 50 ms. Asking one partition costs as much as `KEYS_PER_PARTITION`.
+ * The running listings of one queue request at most this many keys together. Their responses may all come in one turn,
+ * and then take some 50 ms. Querying one partition costs as much as `KEYS_PER_PARTITION`.
  */
 const KEYS_PER_CLIENT_MAX = 16_000
 const KEYS_PER_PARTITION = 10
 
-/** Whose listing it is, and when its time is over. */
+/** A listing's requester and deadline. */
 interface Due {
   readonly requester: Requester | undefined
   readonly atMs: number
 }
 
-/** What a listing asks for. */
+/** The buckets and the number of keys that a listing requests. */
 export interface Extent {
   readonly buckets: BucketRange
   readonly keyCount: number
 }
 
-/** Shares the node among the calls that concern many keys: pages of scans, counts and clears. */
+/** Limits and fairly schedules the calls that concern many keys: pages of scans, counts and clears. */
 export class Listings {
   readonly #cluster: Cluster
   readonly #slots = new Slots(RUNNING_MAX)
@@ -60,8 +60,8 @@ export class Listings {
   }
 
   /**
-   * Calls `work` in the client's turn, and passes on its answer. The answer is a failure if too many listings wait, or
-   * the turn comes too late.
+   * Runs `work` once the client gets a permit, and passes on its result. Fails with `overloaded` if too many listings
+   * wait, or if the deadline passes first.
    */
   run<Answer>(
     { requester, atMs }: Due,

@@ -15,7 +15,7 @@ export class LostMessageReporter {
   nextDeadlineMs = Infinity
   readonly #node: StoreContext
   readonly #reportLoss: () => void
-  /** For each bucket with such programs, a floor from which none of them can commit. */
+  /** For each bucket with programs of unknown outcome, a floor from which none of them can commit. */
   readonly #floors = new Map<Bucket, number>()
   /** The partitions with a fence in flight. */
   readonly #inFlight = new Set<PartitionId>()
@@ -52,7 +52,7 @@ export class LostMessageReporter {
       (result) => {
         this.#inFlight.delete(partition)
         if (result.kind === 'failed') return
-        const fenced = this.#partitionOf(bucket) // it may have split meanwhile
+        const fenced = this.#partitionOf(bucket) // the partition may have split meanwhile
         for (const [other, floor] of this.#floors)
           if (floor <= sentFloor && this.#partitionOf(other) === fenced) this.#floors.delete(other)
         this.#reportLoss()

@@ -1,8 +1,8 @@
 /**
- * Cursors that are whole numbers below 2^53, as Redis clients in JavaScript need them: bucket(10 bits) ‖ member(13) ‖
+ * Cursors that are integers below 2^53, as Redis clients in JavaScript need them: bucket(10 bits) ‖ member(13) ‖
  * place(30). A key does not fit into such a number. So the node that makes the cursor keeps the key under the number
- * `place`, and other nodes ask it. If the node is gone or has forgotten the key, the bucket begins again: keys may come
- * twice, but none is left out. The place 0 is the beginning of a bucket.
+ * `place`, and other nodes query it. If the node is gone or has forgotten the key, the bucket begins again: keys may
+ * come twice, but none is left out. The place 0 is the beginning of a bucket.
  */
 import { FairQueue, Prng, toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
@@ -18,22 +18,21 @@ import type { ScanPlace, ScanSubject } from './scan-cursor.js'
 
 const PLACES = 2 ** 30
 const MEMBERS = 2 ** 13
-/** Each start of a node begins this much further on, so that an old cursor does not name a new key. */
+/** Each start of a node advances the cursor numbers by this much, so that an old cursor does not name a new key. */
 const PLACES_PER_GENERATION = 2 ** 24
 /**
- * The keys of this many newest cursors are kept, and of those that have been used, this many more, in case that a page
- * is asked again: at most 11 MiB. If used ones counted among the first, one fast scan would make all slow ones begin
- * their buckets again and again.
+ * The keys of this many newest cursors are kept, plus a separate number of used cursors in case a page is retried: at
+ * most 11 MiB. With a shared limit, one fast scan would make all slow scans restart their buckets repeatedly.
  */
 const KEPT_COUNT_MAX = 10_000
 const USED_COUNT_MAX = 1000
 /**
- * Another node is asked at these intervals, in ms, and counts as gone after `ASK_MS_MAX`, or after half of the page's
+ * Another node is queried at these intervals, in ms, and counts as gone after `ASK_MS_MAX`, or after half of the page's
  * time if that is less.
  */
 const ASK_EVERY_MS = 250
 const ASK_MS_MAX = 1000
-/** With more open questions than this, a bucket begins again without asking. */
+/** With more remote cursor lookups in flight than this, a scan restarts its bucket without a lookup. */
 const ASKED_COUNT_MAX = 4096
 
 interface Kept {
@@ -76,7 +75,7 @@ export interface NumberedPlace {
   readonly place: number
 }
 
-/** Undefined unless the text is a whole number below 2^53, in decimal. */
+/** Undefined unless the text is an integer below 2^53, in decimal. */
 export function parseNumberedPlace(text: string): NumberedPlace | undefined {
   const number = Number(text)
   if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(number)) return undefined
@@ -92,14 +91,14 @@ export class NumberedPlaces {
   readonly #node: NodeContext
   readonly #kept = new KeptPlaces(KEPT_COUNT_MAX)
   readonly #used = new KeptPlaces(USED_COUNT_MAX)
-  /** The questions to the nodes that made cursors. */
+  /** Lookups in flight to the nodes that created the cursors. */
   readonly asked: PeerRequests
   #lastPlace: number
 
   constructor(node: NodeContext, calls: Calls, gateway: Gateway) {
     this.asked = new PeerRequests(calls, gateway, ASK_EVERY_MS)
     this.#node = node
-    // All members without copies have the same member number and generation, and may get each other's cursors.
+    // All members without replicas have the same member number and generation, and may get each other's cursors.
     this.#lastPlace =
       node.options.hasNoCopies === true
         ? new Prng(`${node.options.seed}/places`).below(PLACES)
@@ -109,7 +108,7 @@ export class NumberedPlaces {
   cursorOf(subject: ScanSubject, { bucket, after }: ScanPlace, client?: Holder): string {
     if (after === undefined) return String(bucket * MEMBERS * PLACES)
     const place = (this.#lastPlace = (this.#lastPlace % (PLACES - 1)) + 1)
-    // A copy, which keeps no page alive.
+    // Copy the key, so that it does not keep its page in memory.
     this.#kept.add(place, { client, bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) })
     return String((bucket * MEMBERS + ((this.#node.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
   }
@@ -123,7 +122,7 @@ export class NumberedPlaces {
   }
 
   /**
-   * Finds the key behind which a scan continues. `done` may be called before this returns, and gets undefined if the
+   * Finds the key after which a scan continues. `done` may be called before this returns, and gets undefined if the
    * bucket has to begin again.
    */
   find(

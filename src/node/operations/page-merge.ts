@@ -3,7 +3,7 @@ import type { FoundKey, KeySpan } from '../../../protocols/kv/index.js'
 import { compareKeys, spanBefore } from './key-spans.js'
 
 /**
- * What a page is to hold: the first keys of `span` behind `after`, until there are `countMax` of them or their bytes
+ * The limits of a page: the first keys of `span` after `after`, until there are `countMax` of them or their bytes
  * exceed `bytesMax`.
  */
 export interface PageLimits {
@@ -15,7 +15,7 @@ export interface PageLimits {
 }
 
 /**
- * Some keys in order, and the key behind which more may follow: the last one that was looked at. Undefined if no more
+ * Some keys in order, and the key after which more may follow: the last one that was examined. Undefined if no more
  * follow.
  */
 export interface PagePart {
@@ -32,14 +32,14 @@ export interface Run<Source> {
   isDone: boolean
 }
 
-/** What to read next of a run. */
+/** The next read of a run. */
 export interface RunRead<Source> extends PageLimits {
   readonly run: Run<Source>
 }
 
 /**
- * Merges sorted runs into one page, in rounds: the caller carries out `nextReads`, passes their results to `add`, and
- * repeats until no reads are left. Each run is asked for its share of the page and a little more. The merge keeps only
+ * Merges sorted runs into one page, in rounds: the caller executes `nextReads`, passes their results to `add`, and
+ * repeats until no reads are left. Each run is read for its share of the page and a little more. The merge keeps only
  * the best page so far. Once that is full, a run is read again only if it may have a key before the page's last one,
  * and only up to that key. So memory is bounded by a page and a round. If the keys are spread evenly, the second round
  * is the last. If they are not, fewer runs stay open in each round, and their shares grow.
@@ -75,12 +75,12 @@ export class PageMerge<Source> {
     const open = this.#open
     const span = spanBefore(this.#limits.span, this.#horizon, reverse)
     const mean = countMax / open.length
-    // Hashing spreads keys by Poisson's law, so two standard deviations more than the mean are enough for some 98 % of
-    // the runs.
+    // Hashed keys follow a Poisson distribution, so two standard deviations more than the mean are enough for some 98 %
+    // of the runs.
     const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
     const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
     return open.map((run, at) => {
-      // It is only less if a peer has sent keys out of order.
+      // The difference is below 1 only if a peer has sent keys out of order.
       const remainingCount = Math.max(1, countMax - this.#countUpTo(run.after))
       // A run that lags behind all others may hold the whole rest of the page, as the keys of one {tag} do.
       const isLagging = at === 0 && run.after !== this.#limits.after
@@ -139,7 +139,7 @@ export class PageMerge<Source> {
       )
   }
 
-  /** How many of the page's keys are not behind `key`. */
+  /** How many of the page's keys are at or before `key`. */
   #countUpTo(key: Uint8Array | undefined): number {
     if (key === undefined) return 0
     let [low, high] = [0, this.#keys.length]
@@ -160,7 +160,10 @@ function mergeAll(lists: ReadonlyArray<readonly FoundKey[]>, reverse: boolean, c
   return mergeTwo(mergeAll(one, reverse, countMax), mergeAll(other, reverse, countMax), reverse, countMax)
 }
 
-/** Several times as fast as `sort`, which calls a function for each comparison, and sorts short lists anew. */
+/**
+ * Merges two sorted lists. Several times as fast as `sort`, which calls a function for each comparison, and sorts short
+ * lists anew.
+ */
 function mergeTwo(
   one: readonly FoundKey[],
   other: readonly FoundKey[],

@@ -10,7 +10,7 @@ import type { StoreContext } from './bucket-requests.js'
 const CONCURRENCY_MIN = 8
 /** A larger call gains little from a batch. So a batch has at most 256 KiB. */
 const CALL_BYTES_MAX = 2048
-/** As in `CommitDelay`: some clients of the last round may never return. */
+/** The share of the last round's clients to wait for. As in `CommitDelay`, some may never return. */
 const EXPECTED_SHARE = 0.9
 /** A round holds back the next one for at most this many times `commitDelayMsMax`, because it may be stuck. */
 const ROUND_DELAY_FACTOR = 5
@@ -35,14 +35,14 @@ interface Queue {
   activeMs: number
   /** When the first of `calls` arrived. */
   sinceMs: number
-  /** After a round has ended: its clients, and those that were waiting by then. */
+  /** The number of calls expected after a round: its clients, plus those that were waiting when it ended. */
   expectedCount: number
 }
 
 /** Creates the decoder for the response to the gateway's next write. */
 type CreateDecoder = (bucket: Bucket) => (response: CommandAnswer) => ProgramAnswer
 
-/** Whether a program that writes may be part of a batch, which has none of these fields for each call. */
+/** Whether a writing program can be batched. A batch cannot carry the fields checked here for individual calls. */
 export const isBatchable = (program: Program): boolean =>
   program.scripts.length === 0 &&
   program.rights === undefined &&
@@ -117,7 +117,7 @@ export class ProgramBatcher {
     const roundEndMs = activeMs + ROUND_DELAY_FACTOR * delayMs
     if (first === undefined) return roundEndMs
     if (calls.length >= BATCH_CALL_COUNT_MAX) return 0
-    // A short timeout must not be used up here.
+    // Batching may use up at most an eighth of the timeout.
     const latestMs = sinceMs + first.request.timeoutMs / 8
     if (round.inFlightCount > 0) return Math.min(latestMs, roundEndMs)
     return calls.length >= EXPECTED_SHARE * expectedCount
@@ -167,7 +167,7 @@ export class ProgramBatcher {
     )
   }
 
-  /** Gives each call its replies. One that has certainly not run is sent alone, and so gets its own error. */
+  /** Gives each call its replies. A call that has certainly not run is sent alone, and so gets its own error. */
   #distribute(calls: readonly Call[], result: ProgramAnswer): void {
     const { gateway } = this.#node
     if (result.kind === 'failed') {

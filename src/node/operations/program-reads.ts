@@ -1,4 +1,4 @@
-/** How a replica answers a program that only reads, and a wait whose time is over. */
+/** Serves read-only programs and timed-out waits at a replica. */
 import { toRevision } from '../../base/index.js'
 import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
 import type { Host } from '../../core/programs/index.js'

@@ -21,7 +21,7 @@ import { failureOf } from './transact.js'
 
 /** A partition is told that it may drop outputs once it keeps this many bytes of them for this node. */
 const UNCONFIRMED_BYTES_MAX = 128 * 1024
-/** What a kept output takes besides its bytes. */
+/** The memory overhead of a retained output, in bytes. */
 const OUTPUT_OVERHEAD_BYTES = 32
 /** The timeout of an `ownProgram`, in ms. */
 export const OWN_TIMEOUT_MS = 5000
@@ -31,7 +31,7 @@ interface KeptOutput {
   readonly bytes: number
 }
 
-/** The bucket of a step's keys. One without keys can run anywhere. */
+/** The bucket of a step's keys. A step without keys can run anywhere. */
 export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>
   bucketOf(bytesOf(step?.tag ?? ''), database)
 
@@ -44,11 +44,11 @@ export const ownProgram = (bucket: Bucket, database: number): Program => ({
   scripts: []
 })
 
-/** Carries out `StoreApi.run`: sends a program to its partition, as a read or as a write. */
+/** Executes `StoreApi.run`: sends a program to its partition, as a read or as a write. */
 export class Programs {
   readonly batcher: ProgramBatcher
   readonly #node: StoreContext
-  /** For each partition, the programs whose outputs have arrived since it was last told. */
+  /** For each partition, the programs whose outputs have arrived since this node last acknowledged outputs. */
   readonly #unconfirmed = new Map<PartitionId, { readonly outputs: KeptOutput[]; bytes: number }>()
 
   constructor(node: StoreContext) {
@@ -77,7 +77,8 @@ export class Programs {
     const excess = sizeProblem(whole)
     if (excess !== undefined) return answer(failure(excess))
     if (isWrite || request.isOrdered !== true) return this.#sendShort(whole, isWrite, options, answer)
-    // The read gets its place in the log. If its reply is too long for that, it is made right afterwards.
+    // The read is ordered through the log. If its reply is too long to be logged, the read is executed right
+    // afterwards.
     this.#sendShort({ ...whole, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
       if (first.kind === 'ran' && first.stop?.kind === 'full' && first.replies.length === 0)
         this.#sendShort(whole, false, options, answer)
@@ -85,7 +86,10 @@ export class Programs {
     })
   }
 
-  /** Scripts are long, and the master usually has them. So their texts are sent only if it asks. */
+  /**
+   * Sends a program without its script sources, which are long and usually cached at the master. They are sent only if
+   * the master requests them.
+   */
   #sendShort(whole: Program, isLogged: boolean, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
     const { scripts } = whole
     const short =
@@ -134,7 +138,7 @@ export class Programs {
     const { id } = partitionAt(cluster.map, bucket)
     let kept = this.#unconfirmed.get(id)
     if (kept === undefined) {
-      if (this.#unconfirmed.size >= 2 * cluster.map.partitions.length) this.#unconfirmed.clear() // some were merged
+      if (this.#unconfirmed.size >= 2 * cluster.map.partitions.length) this.#unconfirmed.clear() // drop merged partitions
       this.#unconfirmed.set(id, (kept = { outputs: [], bytes: 0 }))
     }
     while ((kept.outputs[0]?.sequence ?? Infinity) < loggedFloor)

@@ -12,7 +12,7 @@ import { endWait, readProgram } from './program-reads.js'
 import { ReplicaScans } from './replica-scans.js'
 
 /**
- * Answers queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs.
+ * Serves queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs.
  */
 export class Queries {
   readonly scans: ReplicaScans
@@ -26,7 +26,7 @@ export class Queries {
   }
 
   /**
-   * Has to settle `work`, now or later.
+   * Executes a query. Must settle `work`, now or later.
    * @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work`
    */
   answer(queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {

@@ -11,31 +11,31 @@ import { DeadRecords } from './dead-records.js'
 import type { WatchedKeysQuestion } from './watched-keys.js'
 import type { Round } from './watched-search.js'
 
-/** How often a master looks whether something has ended, in ms. */
+/** How often a master checks for expired keys, in ms. */
 const LOOK_EVERY_MS = 1000
 /**
- * A failover loses the time that has passed at half speed and was not logged. So that time is logged whenever it has
- * grown by this many ms.
+ * A failover loses the time that has passed at half speed (`PartitionClock`) and was not logged. So that time is logged
+ * whenever it has grown by this many ms.
  */
 const SLOW_UNLOGGED_MS_MAX = 1000
 /** While there is something to remove, rounds begin this many ms apart at the least. */
 const STEP_EVERY_MS = 10
 /** How many of a node's partitions read for a round at once. */
 const ROUNDS_MAX = 8
-/** The rounds under way remove at most this many records together. More would only make clients wait longer. */
+/** The rounds in progress remove at most this many records together. More would only make clients wait longer. */
 const UNDER_WAY_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
 /**
- * After each look, a partition may remove this many records, and this many watched keys, without waiting for spare
- * time. So the few keys that usually expire are on time under any load.
+ * After each periodic check, a partition may remove this many records, and this many watched keys, without being
+ * throttled. So the few keys that usually expire are on time under any load.
  */
 const PROMPT_COUNTS = { any: 16, watched: 64 } as const
 /**
  * If a partition has been behind and larger than before for this many ms, clients create dead records too fast.
- * Removals then stop giving way.
+ * Removals then run unthrottled.
  */
 const PATIENCE_MS = 5 * 60_000
 
-/** A partition with this node as its master, in which something is going to end or was cleared. */
+/** A partition with this node as its master, in which something is going to expire or was cleared. */
 interface Job {
   readonly queue: RequestQueue
   readonly term: number
@@ -46,9 +46,9 @@ interface Job {
   lastIndex: number
   /** At most how many records its newest round removes. */
   countMax: number
-  /** The kinds of rounds that it may still begin without waiting for spare time. */
+  /** The kinds of rounds that the job may still begin without being throttled. */
   readonly prompt: Set<keyof typeof PROMPT_COUNTS>
-  /** The last look at which the job had just become active or had not grown, and the partition's records then. */
+  /** The last check at which the job had just become active or had not grown, and the partition's records then. */
   progress: Progress
 }
 
@@ -68,10 +68,10 @@ const progressOf = (
 ): Progress => ({ atMs, expiryBytes, clearedCount })
 
 /**
- * Ends keys and removes them from the disks, in the partitions that this node is the master of. Once a second it logs
- * the time wherever something is due, which makes those keys invisible all at once. Then it logs their names, round by
- * round in the time that clients leave, and also those of cleared databases' keys. It also removes the idle sessions of
- * members without copies.
+ * Expires keys and removes them from the disks, in the partitions that this node is the master of. Once a second it
+ * logs the time wherever something is due, which makes those keys invisible all at once. Then it logs their names,
+ * round by round in the time left over by client requests, and also those of cleared databases' keys. It also removes
+ * the idle sessions of members without replicas.
  */
 export class Reaper {
   readonly #node: ClusterContext
@@ -85,7 +85,7 @@ export class Reaper {
   /** For each replica with sessions that can be forgotten: when the newest write had begun at the last `#forget`. */
   #newestMs = new Map<RequestQueue, number>()
   #stepAtMs = 0
-  /** The reading of a test's clock for which all that was due has been logged. Undefined without such a clock. */
+  /** The test clock's time up to which all due expiries have been logged. Undefined without a test clock. */
   #lookedAtTestTimeMs: number | undefined
 
   constructor(node: ClusterContext, watched: WatchedKeysQuestion) {
@@ -105,7 +105,7 @@ export class Reaper {
     if (nowMs >= this.#forgetAtMs) this.#forget(nowMs)
   }
 
-  /** Has the sessions removed that have had no new write since the last call. No wall clock takes part in that. */
+  /** Proposes to remove the sessions that have had no new write since the last call. No wall clock is involved. */
   #forget(nowMs: number): void {
     this.#forgetAtMs = nowMs + sessionKeptMsOf(this.#node.options.tuning)
     const before = this.#newestMs
@@ -144,14 +144,14 @@ export class Reaper {
       if (isDue && this.#active.has(job) && machine.isWatched) behind.push(job)
       this.#active.add(job)
       job.prompt.add('any')
-      // A master without a quorum gets no new entry every second.
+      // Wait for the last entry to be applied, so that a master without a quorum does not append one every second.
       if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
       else if (isDue) this.#lookedAtTestTimeMs = undefined
     }
     if (behind.length > 0 && nowMs >= this.#askAtMs) this.#searchWatched(behind, nowMs)
   }
 
-  /** Watchers would wait for their `expired` behind all that these jobs have not finished since the last look. */
+  /** Prioritizes watched keys in jobs that are behind. Otherwise `expired` events would wait for the entire backlog. */
   #searchWatched(jobs: readonly Job[], nowMs: number): void {
     this.#askAtMs = nowMs + LOOK_EVERY_MS
     this.#watched.ask(nowMs, (watched) => {
@@ -174,7 +174,7 @@ export class Reaper {
       if (readingCount >= ROUNDS_MAX) return
       if (isUnderWay(job) || job.queue.replica.holdsWrites(nowMs)) continue
       const isOverdue = nowMs >= job.progress.atMs + PATIENCE_MS
-      // A partition that grows does not rest, so that it keeps up with clients that write expiring keys.
+      // A partition that grows does not pause, so that it keeps up with clients that write expiring keys.
       const allowed = isOverdue ? Infinity : hasGrown(job) ? spareTime.keyCountMax - underWayCount : freeCount
       const spareCount = Math.max(0, Math.min(allowed, ENTRY_REMOVAL_COUNT_MAX, UNDER_WAY_COUNT_MAX - underWayCount))
       if (!this.#begin(job, spareCount)) continue
@@ -197,7 +197,7 @@ export class Reaper {
     }
     this.#active.delete(job)
     if (round === undefined) return false
-    this.#active.add(job) // behind the others
+    this.#active.add(job) // to the back of the queue
     this.#read(job, round)
     return true
   }
@@ -247,14 +247,14 @@ export class Reaper {
     else this.#end(job)
   }
 
-  /** The next look begins again, with new cursors. */
+  /** Drops a job. The next periodic check starts again with new cursors. */
   #end(job: Job): void {
     this.#active.delete(job)
     if (this.#jobs.get(job.queue) === job) this.#jobs.delete(job.queue)
   }
 }
 
-/** Has the damaged records among these results repaired. */
+/** Reports the damaged records among these results for repair. */
 export function reportDamage(replica: Replica, reads: readonly BucketRead[], results: readonly BucketResult[]): void {
   for (const [at, { bucket }] of reads.entries())
     for (const { key, damage, isHole } of results[at]?.records ?? [])
@@ -296,7 +296,7 @@ function newJob(queue: RequestQueue, nowMs: number): Job {
 }
 
 /**
- * Whether a partition has more records that are going to end, or that were cleared, than when it last made progress.
+ * Whether a partition has more records that are going to expire, or that were cleared, than when it last made progress.
  */
 const hasGrown = ({
   queue: {

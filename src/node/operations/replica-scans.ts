@@ -17,23 +17,26 @@ import { PageMerge } from './page-merge.js'
 import type { RunRead } from './page-merge.js'
 import { Slots } from './slots.js'
 
-/** Each running scan holds up to one page. More than twice the jobs of the `RangeReader` would only wait there. */
+/**
+ * Concurrency limits for scans. Each running scan holds up to one page. More than twice the jobs of the `RangeReader`
+ * would only wait there.
+ */
 const SLOTS = { runningMax: 8, waitingMax: 4096 }
 /**
- * After this many ms, or a quarter of its time if that is less, a scan answers with what it has. So a long row of ended
- * keys neither keeps other scans waiting nor makes the asking node believe that its request was lost. The ms count from
- * when every bucket has been read once. With large values that takes many rounds, after which only one key is certain,
- * and the next query would have to read them all again.
+ * After this many ms, or a quarter of its time if that is less, a scan responds with what it has. So a long run of
+ * expired keys neither keeps other scans waiting nor makes the requesting node believe that its request was lost. The
+ * ms count from when every bucket has been read once. With large values that takes many rounds, after which only one
+ * key is certain, and the next query would have to read them all again.
  */
 const BUSY_MS_MAX = 200
 /**
- * Without ended keys, this many rounds are made however long they take. On a busy node, stopping earlier would only
+ * Without expired keys, this many rounds are made however long they take. On a busy node, stopping earlier would only
  * throw reads away.
  */
 const USUAL_ROUNDS_MAX = 4
 
 /**
- * One turn answers only one page with this many bytes, because writing a page for the client takes as long as hundreds
+ * One turn serves only one page with this many bytes, because writing a page for the client takes as long as hundreds
  * of other requests.
  */
 const LARGE_PAGE_BYTES = 256 * 1024
@@ -46,7 +49,7 @@ type DamagedRecord = BucketRecord & { readonly bucket: Bucket; readonly damage: 
 const isDamaged = (record: BucketRecord): record is BucketRecord & { readonly damage: Damage } =>
   record.damage !== undefined
 
-/** A query that has reached a replica. */
+/** A scan query that has reached a replica. */
 interface Asked {
   readonly queue: RequestQueue
   readonly work: PendingRead
@@ -54,12 +57,12 @@ interface Asked {
   readonly moment: ReadMoment
 }
 
-/** Answers the scan queries that reach this node's replicas. */
+/** Serves the scan queries that reach this node's replicas. */
 export class ReplicaScans {
   readonly #node: ClusterContext
   readonly #listings: ListingCache
   readonly #slots = new Slots(SLOTS.runningMax)
-  /** Each answers a large page. They keep their slots until then. */
+  /** Callbacks that each deliver one large page. Their scans keep their permits until then. */
   readonly #largePages: Array<() => void> = []
   /** `readBytes`: the keys and values that scans have read from the disk. */
   readonly totals = { readBytes: 0 }
@@ -105,13 +108,13 @@ const pageBytes = (answer: RequestResult): number =>
     ? answer.result.keys.reduce((sum, found) => sum + foundBytes(found), 0)
     : 0
 
-/** The earliest expiry among the keys of an answer, or Infinity. */
+/** The earliest expiry among the keys of a response, or Infinity. */
 function firstEndMs(answer: RequestResult): number {
   if (answer.kind !== 'query' || answer.result.kind !== 'scan') return Infinity
   return answer.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
 }
 
-/** One query, from its first round of disk reads to its answer. Each round sees the replica's state at one moment. */
+/** One query, from its first round of disk reads to its response. Each round sees the replica's state at one moment. */
 class ReplicaScan {
   readonly #node: ClusterContext
   readonly #reader: BucketReader
@@ -179,7 +182,7 @@ class ReplicaScan {
     )
   }
 
-  /** Begins the next round, or answers. */
+  /** Begins the next round, or responds. */
   next(): void {
     const {
       work,
@@ -201,7 +204,7 @@ class ReplicaScan {
     }
   }
 
-  /** Called once in each round. */
+  /** Whether the scan should return a partial result now. Called once per round. */
   #shouldPause(nowMs: number): boolean {
     if (this.#roundCount === 0) return false
     this.#hasResult ||= this.#result() !== undefined
@@ -210,7 +213,7 @@ class ReplicaScan {
   }
 
   /**
-   * A page from memory frees its slot at once, so it counts against the turn's byte budget. Once that is used up,
+   * A page from memory frees its permit at once, so it counts against the turn's byte budget. Once that is used up,
    * scans wait for a job of the disk, which may then have nothing to read.
    */
   #tookFromMemory(read: RunRead<Bucket>): boolean {
@@ -220,8 +223,8 @@ class ReplicaScan {
   }
 
   /**
-   * Keys that end at this time or earlier are hidden. Records must be judged by the time of their own moment, because
-   * they may be renewed later.
+   * Keys that expire at this time or earlier are hidden. Records must be checked against the time at which they were
+   * read, because they may be renewed later.
    */
   get #timeMs(): number {
     const { queue, moment } = this.#asked
@@ -275,7 +278,7 @@ class ReplicaScan {
     return this.#asked.query.withValues && !hasEnded(stored, timeMs) && !this.#lost.has(recordText(bucket, key))
   }
 
-  /** Makes the round again once these records are repaired, or known to be lost. */
+  /** Repeats the round once these records are repaired, or known to be lost. */
   #repair(records: readonly DamagedRecord[]): void {
     let openCount = records.length
     let problem: string | undefined
@@ -289,7 +292,7 @@ class ReplicaScan {
       })
   }
 
-  /** What is certain so far. Undefined if that would not get the scan any further. */
+  /** The part of the page that is final so far. Undefined if it would not advance the scan. */
   #result(): ScanResult | undefined {
     const part = this.#page.page()
     if (part === undefined) return undefined

@@ -1,6 +1,6 @@
 /**
  * The cursor of a scan, in base64url: format(1) ‖ cluster(4) ‖ request(4) ‖ bucket(2) ‖ key ‖ checksum(4). `cluster`
- * and `request` are checksums too. It names no node and no partition, so it holds at every node, whatever is split,
+ * and `request` are checksums too. It names no node and no partition, so it is valid at every node, whatever is split,
  * merged or moved.
  */
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
@@ -9,13 +9,16 @@ import { crc32 } from '../../core/disk-format/index.js'
 import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { ScanQuery } from '../../../protocols/kv/index.js'
 
-/** Where a scan continues: behind the key `after`, or at the beginning. `bucket` matters only for the order `any`. */
+/** Where a scan continues: after the key `after`, or at the beginning. `bucket` matters only for the order `any`. */
 export interface ScanPlace {
   readonly bucket: Bucket
   readonly after: Uint8Array | undefined
 }
 
-/** What all pages of a scan have in common. The limit, and whether values are wanted, may change from page to page. */
+/**
+ * The parameters that all pages of a scan share. The limit, and whether values are wanted, may change from page to
+ * page.
+ */
 export type ScanSubject = Pick<ScanQuery, 'database' | 'span' | 'reverse' | 'order'>
 
 const FORMAT = 1

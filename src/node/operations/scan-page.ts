@@ -1,4 +1,4 @@
-/** Gathers one page of a scan from the partitions, at the node that the client has asked. */
+/** Gathers one page of a scan from the partitions, at the node that received the client's request. */
 import { toBucket } from '../../base/index.js'
 import type { BucketRange } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
@@ -12,11 +12,11 @@ import type { ScanPlace, ScanSubject } from './scan-cursor.js'
 import { transact } from './transact.js'
 
 /**
- * How many partitions are asked at a time. Each may answer with one value of 1 MiB beyond its share, so this bounds the
- * memory of a round.
+ * How many partitions are queried at a time. Each may respond with one value of 1 MiB beyond its share, so this bounds
+ * the memory of a round.
  */
 const QUERY_COUNT_MAX = 16
-/** A page that takes more rounds than this is slow by itself, like one for which a replica has stopped early. */
+/** A page that takes more rounds than this is inherently slow, like one for which a replica has stopped early. */
 const QUICK_ROUNDS_MAX = 64
 /** How many large values are fetched at a time. Together they fit into the page, unless they have grown meanwhile. */
 const LOAD_COUNT_MAX = 64
@@ -36,9 +36,9 @@ export type Page =
   | Failed
 
 /**
- * One key more than the limit is gathered, so that a scan does not end with an empty page. A page that is slow by
- * itself ends when half of its time is over, with the keys that it has: repeating it would fail again. A page that only
- * had to wait, as for an election, is completed.
+ * Collects one page of a scan from the partitions. One key more than the limit is gathered, so that a scan does not end
+ * with an empty page. A page that is inherently slow ends when half of its time is over, with the keys that it has: a
+ * retry would fail again. A page that only had to wait, as for an election, is completed.
  */
 export class PageGathering {
   readonly #node: StoreContext
@@ -72,7 +72,7 @@ export class PageGathering {
       )
   }
 
-  /** The order `bytes`: one round of the merge. */
+  /** Runs one round of the merge, for the order `bytes`. */
   #merge(merge: PageMerge<BucketRange>): void {
     const reads = merge.nextReads().slice(0, QUERY_COUNT_MAX)
     const part = reads.length === 0 || this.#shouldEnd() ? merge.page() : undefined
@@ -104,7 +104,7 @@ export class PageGathering {
     )
   }
 
-  /** The order `any`: asks the partition that has the place. */
+  /** Queries the partition that owns the scan's current bucket, for the order `any`. */
   #walk(keys: FoundKey[], { bucket, after }: ScanPlace, bytesMax: number): void {
     const {
       subject: { span },
@@ -146,7 +146,7 @@ export class PageGathering {
     })
   }
 
-  /** Called once in each round. */
+  /** Whether the page should end early. Called once per round. */
   #shouldEnd(): boolean {
     return (++this.#roundCount > QUICK_ROUNDS_MAX || this.#isSlow) && this.#deadline.isHalfOver
   }

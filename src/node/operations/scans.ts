@@ -15,7 +15,7 @@ import type { Page, PageRequest } from './scan-page.js'
 /** An error message shows this many characters of a cursor. */
 const SHOWN_LENGTH_MAX = 80
 
-/** Carries out `StoreApi.scan` (`DESIGN.md`, "Scans"). */
+/** Executes `StoreApi.scan` (`DESIGN.md`, "Scans"). */
 export class Scans {
   readonly #node: StoreContext
 
@@ -42,7 +42,7 @@ export class Scans {
     const continueAt = (place: ScanPlace): void => {
       this.page({ ...first, place }, deadline, (page) => {
         if (page.kind === 'failed') return answer(page)
-        // A page ends before a lost value. The next one fails, and tells how to go on behind it.
+        // A page ends before a lost value. The next page fails with an error that says how to resume after that value.
         const lostAt = request.withValues ? page.keys.findIndex(({ value, type }) => (value ?? type) === undefined) : -1
         if (lostAt < 0)
           return answer({
@@ -86,7 +86,7 @@ export class Scans {
   }
 }
 
-/** The first page of a scan. The request's cursor is not looked at. */
+/** The first page of a scan. The request's cursor is not examined. */
 export function firstPageOf(request: ScanRequest): PageRequest {
   const { database, reverse, order, withValues, limit } = request
   const span = spanOf(request)

@@ -1,13 +1,13 @@
-/** A piece of work. */
+/** A task that waits for a permit. */
 export interface Waiting {
   readonly work: (leave: () => void) => void
-  /** The pieces of one line that are in progress weigh at most 1 together, unless there is only one. */
+  /** The tasks of one queue that are in progress weigh at most 1 together, unless there is only one. */
   readonly weight: number
-  /** If it has not begun by `atMs`, `expire` calls `giveUp` instead. */
+  /** If the task has not begun by `atMs`, `expire` calls `giveUp` instead. */
   readonly deadline?: { readonly atMs: number; giveUp(): void }
 }
 
-/** The pieces of one client. */
+/** The tasks of one client. */
 interface Line {
   waiting: Waiting[]
   runningCount: number
@@ -15,11 +15,11 @@ interface Line {
 }
 
 /**
- * Limits how many pieces of work are in progress together, and so their memory. The others wait, and hold no memory but
- * their request. Clients take turns for the slots, and each client's pieces begin in their order.
+ * Limits how many tasks are in progress together, and so their memory. The others wait, and hold no memory but their
+ * request. Clients take turns for the permits, and each client's tasks begin in their order.
  */
 export class Slots {
-  /** In the order of their next turns. */
+  /** The clients' queues, in round-robin order. */
   readonly #lines = new Map<string, Line>()
   #freeCount: number
   #waitingCount = 0
@@ -34,8 +34,8 @@ export class Slots {
   }
 
   /**
-   * Calls `work` as soon as a slot is free. It has to call `leave` once, when it has ended.
-   * @param client names the line in which it waits
+   * Calls `work` as soon as a permit is free. `work` must call `leave` once, when it has ended.
+   * @param client names the queue in which it waits
    */
   enter(waiting: Waiting, client = ''): void {
     const line = this.#lines.get(client) ?? { waiting: [], runningCount: 0, runningWeight: 0 }
@@ -45,7 +45,7 @@ export class Slots {
     this.#start()
   }
 
-  /** Gives up the pieces whose deadlines have passed. */
+  /** Times out the tasks whose deadlines have passed. */
   expire(nowMs: number): void {
     const isLate = ({ deadline }: Waiting): boolean => deadline !== undefined && deadline.atMs <= nowMs
     const late = [...this.#lines].flatMap(([client, line]) => {
@@ -59,7 +59,7 @@ export class Slots {
     this.#start()
   }
 
-  /** A loop and not a recursion, because thousands of pieces may end at once, as when their deadlines have passed. */
+  /** A loop and not a recursion, because thousands of tasks may end at once, as when their deadlines have passed. */
   #start(): void {
     if (this.#isStarting) return
     this.#isStarting = true

@@ -20,17 +20,23 @@ import type { PageLimits } from './page-merge.js'
 const HEAD_BYTES = 23
 /** The form of a collection is `collection` plus its type's tag. */
 const FORM = { key: 0, value: 1, head: 2, collection: 3 } as const
-/** Estimates, in bytes: a stretch with its span and buffer, a place in its array, and the buffer of a written key. */
+/**
+ * Estimates, in bytes: a cached range with its span and buffer, an element of its array, and the buffer of a written
+ * key.
+ */
 export const STRETCH_BYTES = 800
 const PLACE_BYTES = 8
 const WRITTEN_BYTES = SCANNED_KEY_OVERHEAD_BYTES + 200
-/** How many writes are kept while the disk is read. With more, the stretch becomes shorter. */
+/** How many writes are kept while the disk is read. With more, the cached range becomes shorter. */
 const EARLY_COUNT_MAX = 256
-/** After this many sets without a read, each further set cuts the stretch off at its key, so that it costs no more. */
+/**
+ * After this many sets without a read, each further set truncates the cached range at its key, to bound the cost of
+ * updates.
+ */
 const UNREAD_COUNT_MAX = 1024
 const NO_BYTES = Buffer.alloc(0)
 
-/** Which records a stretch is about, and in which form. */
+/** Which records a cached range holds, and in which form. */
 export interface Subject {
   readonly bucket: Bucket
   readonly database: number
@@ -40,10 +46,13 @@ export interface Subject {
   readonly values: 'none' | 'small' | 'all'
 }
 
-/** The keys that a stretch has for a read. */
+/** The keys that a cached range has for a read. */
 export interface Known {
   readonly keys: readonly FoundKey[]
-  /** `limit`: they fill the read. `span`: the read's span has no others. `stretch`: the disk may have more. */
+  /**
+   * Why the keys end. `limit`: the read's limit is reached. `span`: the span has no more keys. `stretch`: the cached
+   * range ends, and the disk may have more.
+   */
   readonly end: 'limit' | 'span' | 'stretch'
 }
 
@@ -65,32 +74,35 @@ export function foundOf(
 const heldBytes = ({ key, value }: FoundKey): number => key.length + (value?.length ?? 0)
 
 /**
- * All keys of one bucket within a span, as they are in the applied state. It may have none: then it says that nothing
- * is there. Keys that have expired by the logged time may be left out. Keys from the disk are packed into one buffer,
- * because their objects would take three times the memory.
+ * Caches all keys of one bucket within a span, as they are in the applied state. An empty range records that the span
+ * has no keys. Keys that have expired by the logged time may be left out. Keys from the disk are packed into one
+ * buffer, because their objects would take three times the memory.
  */
 export class Stretch {
   readonly subject: Subject
-  /** It only shrinks, at its end. */
+  /** The span that is cached. It only shrinks, and only at its end. */
   span: KeySpan
-  /** How many keys the disk was asked for. */
+  /** The number of keys requested from the disk. */
   readCount = 0
   /** How much memory one of the keys from the disk takes. */
   meanKeyBytes = HEAD_BYTES
-  /** How many stretches of a scan, from this one on, are kept when the scan has passed them. */
+  /** How many cached ranges of a scan, from this one on, are kept when the scan has passed them. */
   keptCount = 0
-  /** Whether a listing has come back to it. It then returns the same object for a key, until the key changes. */
+  /**
+   * Whether a listing has read this range repeatedly. If so, reads return the same object for a key until the key
+   * changes.
+   */
   isRepeated = false
-  /** Whether a scan has used it since the cache last looked for memory, and whether none has since the last sweep. */
+  /** Whether a scan has used this range since the last eviction pass, and whether none has since the last sweep. */
   isUsed = false
   isIdle = false
   sizeBytes = STRETCH_BYTES
-  /** In the order of the scan. A number is the place of a key in `#packed`. */
+  /** The keys in scan order. A number is the offset of a key in `#packed`. */
   #keys: Array<FoundKey | number> = []
   #packed: Buffer = NO_BYTES
-  /** The writes that were applied while the disk was being read. Undefined once the stretch is filled. */
+  /** The writes that were applied while the disk was being read. Undefined once the cached range is filled. */
   #early: Array<readonly [Uint8Array, StoredValue | undefined]> | undefined = []
-  /** By how many bytes writes may still make it grow. After that, it loses its last keys. */
+  /** By how many bytes writes may still grow this range. After that, its last keys are dropped. */
   #roomBytes: number
   #unreadCount = 0
 
@@ -105,7 +117,7 @@ export class Stretch {
   }
 
   /**
-   * @param keys all keys of the span at the moment when the stretch was created, up to `after` if that is given
+   * @param keys all keys of the span at the moment when the cached range was created, up to `after` if that is given
    */
   fill(keys: readonly FoundKey[], after: Uint8Array | undefined): void {
     const { reverse } = this.subject
@@ -131,8 +143,8 @@ export class Stretch {
   }
 
   /**
-   * The first keys of `span`, which has to begin within the stretch.
-   * @param loggedMs the logged time. It never falls, so keys that have expired by then are dropped for good
+   * The first keys of `span`, which has to begin within the cached range.
+   * @param loggedMs the logged time. It never falls, so keys that have expired by then are dropped permanently
    */
   read(span: KeySpan, { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>, loggedMs: number): Known {
     const { reverse } = this.subject
@@ -159,7 +171,7 @@ export class Stretch {
     return { keys, end: keys.length === countMax || sizeBytes > bytesMax ? 'limit' : 'stretch' }
   }
 
-  /** Divides the stretch where `span` begins: the last key before it, and all keys from there on. */
+  /** Divides the cached range where `span` begins: the last key before it, and all keys from there on. */
   divide(span: KeySpan): { readonly passed: Uint8Array | undefined; readonly keys: FoundKey[] } {
     const count = this.#countBefore(startOf(span, this.subject.reverse))
     return {
@@ -210,7 +222,7 @@ export class Stretch {
     })
   }
 
-  /** The bytes of a packed key stay until the whole stretch is dropped. */
+  /** The bytes of a packed key stay until the whole cached range is dropped. */
   #release(isObject: boolean, found: FoundKey): void {
     this.#roomBytes += WRITTEN_BYTES + heldBytes(found)
     if (!isObject) return

@@ -11,12 +11,12 @@ import type { StoreContext } from './bucket-requests.js'
 import { mapProblem } from './bucket-requests.js'
 
 /**
- * How long a client should wait if a partition has no capacity for its idempotency key. Records end all the time, each
- * after ten minutes.
+ * How long a client should wait if a partition has no capacity for its idempotency key. Records expire all the time,
+ * each after ten minutes.
  */
 const IDEMPOTENCY_RETRY_SECONDS = 10
 
-/** Carries out `StoreApi.transact`: checks the transaction, and sends it to its partition as a read or as a command. */
+/** Executes `StoreApi.transact`: checks the transaction, and sends it to its partition as a read or as a command. */
 export function transact(
   node: StoreContext,
   transaction: Transaction,
@@ -72,13 +72,13 @@ function answerOf(result: StoreResult, ageMsMax: number): TransactionAnswer {
   }
 }
 
-/** The answer to a write that its idempotency key has kept from being applied. */
+/** The response to a write that its idempotency key has kept from being applied. */
 export function failureOf(result: StoreResult): Failed {
   switch (result.kind) {
     case 'refused':
       if (result.reason === 'idempotency_key_reused')
         return { kind: 'failed', detail: { code: 'idempotency_key_reused' } }
-      // This copy has changed nothing, but the slot no longer tells whether an earlier one has.
+      // This attempt changed nothing, but the idempotency slot no longer tells whether an earlier attempt did.
       if (result.reason === 'superseded')
         return { kind: 'failed', detail: { code: 'write_unknown', reason: 'its slot has been used for a later write' } }
       return {

@@ -19,8 +19,8 @@ export interface OwnWatches {
 }
 
 /**
- * Asks the connected members which keys and prefixes their clients watch, and answers when they ask. Only a master that
- * is behind with its removals asks, so watches cost nothing here otherwise.
+ * Queries the connected members for the keys and prefixes that their clients watch, and responds to such queries. Only
+ * a master that is behind with its removals sends one, so watches otherwise cost nothing here.
  */
 export class WatchedKeysQuestion {
   readonly #node: ClusterContext
@@ -42,7 +42,7 @@ export class WatchedKeysQuestion {
     })
   }
 
-  /** @param done called once, with each key or prefix once. It may be called before this returns */
+  /** @param done called once, possibly synchronously, with the distinct keys and prefixes */
   ask(nowMs: number, done: (watched: readonly WatchedKeys[]) => void): void {
     const { cluster } = this.#node
     const found = new Map<string, WatchedKeys>()

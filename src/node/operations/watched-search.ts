@@ -15,7 +15,7 @@ const CONTINUED_COUNT_MAX = 16
 /** A round reads at least this many records of each range, and this many bytes of all together. */
 const RECORD_COUNT_MIN = 4
 const ROUND_BYTES_MAX = 1024 * 1024
-/** Further unfinished ranges are read from their beginning in the next pass. */
+/** The maximum number of unfinished ranges to remember. Others restart in the next pass. */
 const UNFINISHED_COUNT_MAX = 4096
 
 /** Reads that find dead records, and the function that turns their results into removals. */
@@ -32,9 +32,9 @@ interface Range extends KeyRange {
 }
 
 /**
- * Finds the expired keys among those that are watched, by reading these keys instead of the order by expiry. So the
- * time that it takes does not depend on how many other keys have expired. A pass begins each range, and those that are
- * not finished at once are continued behind all others: a watched cache does not hold up a watched lock.
+ * Finds the expired keys among those that are watched, by reading these keys instead of the expiry index. So the time
+ * that it takes does not depend on how many other keys have expired. A pass begins each range, and those that are not
+ * finished at once are continued behind all others: a watched cache does not hold up a watched lock.
  */
 export class WatchedSearch {
   readonly #machine: KvMachine
@@ -45,7 +45,7 @@ export class WatchedSearch {
     this.#machine = machine
   }
 
-  /** Begins a pass through these buckets, unless one is under way. */
+  /** Begins a pass through these buckets, unless one is in progress. */
   begin(watched: readonly WatchedKeys[], buckets: ReadonlySet<Bucket>): void {
     this.#pass ??= this.#ranges(watched, buckets)
   }

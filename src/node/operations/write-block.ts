@@ -19,7 +19,7 @@ import type { StoreContext } from './bucket-requests.js'
 import { ownProgram } from './programs.js'
 import { failureOf } from './transact.js'
 
-/** Carries out `StoreApi.writeBlock`. Only here are the keys hashed: replicas take a block's word for its bucket. */
+/** Executes `StoreApi.writeBlock`. Only here are the keys hashed: replicas trust the bucket that a block declares. */
 export function writeBlock(
   { cluster, gateway, turn }: StoreContext,
   block: Block,

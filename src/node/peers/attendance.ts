@@ -9,9 +9,9 @@ import type { MemberHealth } from './member-health.js'
  * replicas are placed, waits for awaited members only. So a member that never returns blocks nothing. A member is not
  * awaited in these cases:
  * - It has been gone for `replaceAfterMs`, or has not joined within that time.
- * - It was asked to leave the cluster, and is absent.
+ * - It was told to leave the cluster, and is absent.
  * - A new node has replaced it (`MapMember.replacedBy`), and it is absent.
- * - It keeps coming and going. This is the only case in which a present member is not awaited.
+ * - It is flapping. This is the only case in which a present member is not awaited.
  *
  * A member that is not awaited may still be running, so its data and votes are moved to other members in steps that are
  * safe even then.
@@ -20,7 +20,7 @@ export class Attendance {
   readonly #health: MemberHealth
   readonly #replaceAfterMs: number
   readonly #absences: Absences
-  /** When this node began to watch the members. Undefined while it is cut off or its disk hangs. */
+  /** When this node began to watch the members. Undefined while it is isolated or its disk hangs. */
   #watchingSinceMs: number | undefined
 
   /** @param replaceAfterMs how long a member can be absent before it is no longer awaited, in ms */
@@ -65,7 +65,7 @@ export class Attendance {
     return this.#absences.owedMs(member) > 0
   }
 
-  /** Whether a member has been absent so often that it is no longer awaited, even while it is present. */
+  /** Whether a member has been absent so often that it is no longer waited for, even while it is present. */
   #isGivenUp(member: MemberId): boolean {
     return this.#absences.owedMs(member) >= this.#replaceAfterMs
   }

@@ -15,7 +15,9 @@ const DIAL_EVERY_MS = 1000
  */
 const DIAL_AT_START_MS = 200
 const START_MS = 10_000
-/** While a node searches, it asks a name or the LAN again this many ms after their answer: at the start, and later. */
+/**
+ * During discovery, a DNS name or the LAN is resolved again this many ms after the last result: at startup, and later.
+ */
 const RESOLVE_AT_START_MS = 500
 const RESOLVE_EVERY_MS = 2000
 /**
@@ -26,13 +28,13 @@ const PATIENCE_MS = 1000
 /**
  * For this many ms after its start, a node does not dial the nodes that the configuration file lists after it, but
  * waits for them to dial it. Otherwise two nodes that are started together would open two connections to each other,
- * and opening a connection takes 10–40 ms (`docs/internals/measured.md`, "What a connection costs").
+ * and opening a connection takes 10–40 ms (`docs/internals/measurements.md`, "Connection cost").
  */
 const DIAL_WAIT_MS = 2000
 /** Milliseconds between two attempts to find members whose addresses are unknown, while other members are connected. */
 const DIAL_FOR_UNKNOWN_EVERY_MS = 10_000
 /**
- * How many addresses are dialled at one time in a cluster that is too large for a full mesh. One node that answers is
+ * How many addresses are dialled at one time in a cluster that is too large for a full mesh. One node that responds is
  * enough, because it knows all members. The other addresses are tried later.
  */
 const DIALS_AT_ONCE_MAX = NEIGHBOURS_MAX
@@ -54,7 +56,7 @@ export class Bootstrap {
   ownAddresses: readonly Multiaddr[]
   /**
    * Whether the last attempt stripped the peer ids from the addresses, so that its dials accepted whichever peer
-   * answered.
+   * responded.
    */
   #acceptsAnyPeer = false
   readonly #startedMs: number
@@ -95,7 +97,7 @@ export class Bootstrap {
     this.#dialMissing(nowMs)
   }
 
-  /** A source has answered. Its new addresses are dialled at once. */
+  /** Called when an address source was resolved. Its new addresses are dialled at once. */
   resolved(source: AddressSource, resolution: Resolution, nowMs: number): void {
     this.#dialUnconnected(this.sources.resolved(source, resolution, nowMs))
   }
@@ -146,7 +148,7 @@ export class Bootstrap {
     this.#dialUnconnected(this.#acceptsAnyPeer ? this.#addressesWithoutPeer(known) : known)
   }
 
-  /** Dials side by side those of the addresses that belong to no connected member. */
+  /** Dials, in parallel, the addresses that belong to no connected member. */
   #dialUnconnected(candidates: readonly Multiaddr[]): void {
     const { transport, effects } = this.#node
     const connected = new Set(
@@ -159,7 +161,7 @@ export class Bootstrap {
 
   /**
    * While a member is absent, dials those addresses of the sources that belong to no known member. An operator may have
-   * given the member's new address there. Names and the LAN are asked even if all are present, because they may list
+   * given the member's new address there. Names and the LAN are queried even if all are present, because they may list
    * the nodes of a second cluster, which must not stay unnoticed. Large clusters skip this, because all their nodes
    * would keep dialling the same few addresses.
    */
@@ -173,7 +175,8 @@ export class Bootstrap {
     const isAnyAbsent = map?.members.some(
       ({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))
     )
-    // Where all nodes start alike, the one that they all name may be back without its disk, and know of nobody.
+    // With `expect`, all nodes may name the same seed node, which may have restarted without its disk and know no
+    // peers.
     const isAlike = this.#options.origin.kind === 'expecting'
     if (isAnyAbsent !== true && !this.sources.canChange && !isAlike) return
     this.sources.resolve(RESOLVE_EVERY_MS, nowMs)
@@ -185,7 +188,7 @@ export class Bootstrap {
 
   /**
    * All addresses where a missing node might be running now. The peer ids are stripped, so that a dial accepts
-   * whichever peer answers.
+   * whichever peer responds.
    */
   #addressesWithoutPeer(known: readonly Multiaddr[]): Multiaddr[] {
     const { transport } = this.#node

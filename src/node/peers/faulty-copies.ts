@@ -1,10 +1,10 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { CopyFaults } from '../../../protocols/cluster/index.js'
 
-/** A member repeats its report every second. Without one for this many ms, its copies count as whole again. */
+/** A member repeats its report every second. Without one for this many ms, its replicas count as intact again. */
 const FORGET_MS = 5000
 
-/** The copies that their members, this node among them, report as not whole. */
+/** Tracks the replicas that their members, including this node, report as faulty. */
 export class FaultyCopies {
   readonly #known = new Map<
     MemberId,
@@ -25,7 +25,7 @@ export class FaultyCopies {
     return this.#known.get(member)?.all.has(partition) === true
   }
 
-  /** Whether the copy needs the others for a repair. Unlike a lost value, that passes without an operator. */
+  /** Whether the replica is waiting for a repair from other replicas. Unlike a lost value, this needs no operator. */
   awaitsRepair(partition: PartitionId, member: MemberId): boolean {
     return this.#known.get(member)?.damaged.includes(partition) === true
   }

@@ -24,11 +24,11 @@ const REMEMBERED_TIMEOUTS = 6
 const START_TIMEOUTS = 5
 
 /**
- * Decides whether this node is fast enough to be a master: its disk flushes and the turns (passes) of its
- * main loop must not be late. All delays are added up as lost time. Once they amount to an election timeout, the node
- * is unfit. Each ms without a delay then deducts a tenth of a ms, and the node is fit again when no lost time is left.
- * Thus many short delays count as much as one long delay. Also, a node that is too slow once a minute does not become
- * master again between its slow periods.
+ * Decides whether this node is fast enough to be a master: its disk flushes and the turns of its main loop must not be
+ * late. All delays are added up as lost time. Once they amount to an election timeout, the node is unfit. Each ms
+ * without a delay then deducts a tenth of a ms, and the node is fit again when no lost time is left. Thus many short
+ * delays count as much as one long delay. Also, a node that is too slow once a minute does not become master again
+ * between its slow periods.
  */
 export class FitnessMonitor {
   readonly #toleratedMs: number

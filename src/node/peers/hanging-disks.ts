@@ -1,8 +1,8 @@
 import type { MemberId } from '../../base/index.js'
 
 /**
- * How overdue a flush has to be before this node tells the other members that its disk hangs, in ms. There is no hurry:
- * most disks recover sooner, and the Raft groups that this node leads elect new leaders within seconds anyway.
+ * How overdue a flush has to be before this node tells the other members that its disk hangs, in ms. The report is not
+ * urgent: most disks recover sooner, and the Raft groups that this node leads elect new leaders within seconds anyway.
  */
 const REPORT_AFTER_MS = 10_000
 /** Milliseconds between two reports of a node whose disk hangs. */
@@ -11,9 +11,9 @@ const REPORT_EVERY_MS = 1000
 const FORGET_MS = 5000
 
 /**
- * Members that report that their own disks hang. Such members answer the failure detector's probes, but their replicas
- * and votes cannot be relied on. So the coordinator, which decides on placement, counts them as gone from the moment
- * when their disks began to hang.
+ * Members that report that their own disks hang. Such members respond to the failure detector's probes, but their
+ * replicas and votes cannot be relied on. So the coordinator, which decides on placement, counts them as gone from the
+ * moment when their disks began to hang.
  */
 export class HangingDisks {
   readonly #known = new Map<MemberId, { readonly sinceMs: number; readonly heardMs: number }>()

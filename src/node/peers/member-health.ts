@@ -50,7 +50,7 @@ export class MemberHealth {
     return this.#peers.isConnected(member)
   }
 
-  /** Whether a member has just failed to answer this node (`PeerHealth.isSilent`). */
+  /** Whether a member has just failed to respond to this node (`PeerHealth.isSilent`). */
   isSilent(member: MemberId, nowMs: number): boolean {
     return this.#peers.isSilent(member, nowMs)
   }
@@ -69,7 +69,7 @@ export class MemberHealth {
     return this.disks.isOwn
   }
 
-  /** Whether a member that is present has not answered lately, and may soon be declared dead. */
+  /** Whether a member that is present has not responded lately, and may soon be declared dead. */
   isSuspect(member: MemberId): boolean {
     const peer = this.#cluster.peerOf(member)
     return peer !== undefined && this.#peers.isSuspect(peer)

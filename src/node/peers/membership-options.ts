@@ -8,7 +8,7 @@ import type { NodeTuning } from '../../ports/index.js'
  * up just to probe.
  */
 const PROBE_DELAY_SHARE_MAX = 0.45
-/** A member without copies gets no gossip. So it asks a member for news once in this many probe intervals. */
+/** A member without replicas gets no gossip. So it syncs with a member once in this many probe intervals. */
 const LISTENER_SYNC_PROBES = 2
 
 /** The options of membership: those that can be configured, and the defaults for the rest. */

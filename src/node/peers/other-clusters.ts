@@ -9,17 +9,17 @@ import type { Hello } from '../connections/link.js'
 import type { ClusterContext } from './cluster-context.js'
 import type { PeerManager } from './peer-manager.js'
 
-/** Every so many ms, sightings are renewed and told to the members. */
+/** How often sightings of other clusters are refreshed and sent to the members, in ms. */
 const ROUND_MS = 10_000
 /** A node of another cluster is dialled once no member is known to have seen it for this many ms. */
 const DIAL_AFTER_MS = 25_000
-/** Older sightings are not passed on, so that none comes back to a member at which it has expired. */
+/** Sightings older than this many ms are not forwarded, so that none returns to a member at which it has expired. */
 const TOLD_MS_MAX = 45_000
 /** A sighting expires after this many ms, which leaves time for three dials. */
 const EXPIRES_MS = 60_000
 /**
- * A stranger at a member's address is dialled only when it has been there for this many ms. By then a node that was
- * just started has found the cluster that it was told to join, and cannot take this one for it.
+ * An unknown peer at a member's address is dialled only when it has been there for this many ms. By then a node that
+ * was just started has found the cluster that it was told to join, and cannot take this one for it.
  */
 const SETTLED_MS = 3000
 
@@ -30,13 +30,13 @@ type Seen = Omit<Sighting, 'agoMs'> & { seenMs: number }
  * only reports them.
  */
 export class OtherClusters {
-  /** `tick` is called at least once a second anyway. */
+  /** No timer is needed: `tick` is called at least once a second anyway. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #peers: PeerManager
-  /** By peer id. At most `SIGHTING_COUNT_MAX`. */
+  /** Sightings of other clusters' nodes, by peer id. At most `SIGHTING_COUNT_MAX`. */
   readonly #seen = new Map<PeerId, Seen>()
-  /** The members at whose addresses another node answers, each with the time at which to ask who that is. */
+  /** The members at whose addresses another node responds, each with the time at which to identify that node. */
   readonly #displaced = new Map<PeerId, number>()
   #roundAtMs = 0
 
@@ -62,13 +62,14 @@ export class OtherClusters {
     const { cluster, options, transport } = this.#node
     if (clusterId === undefined || clusterName !== cluster.map?.clusterName || cluster.entry.isRevoked(peer)) return
     const dialled = multiaddrs.filter((multiaddr) => transport.peerAt(multiaddr) === peer)
-    // Invites keep out those who need no secret to connect. Such a cluster believes only whom it has dialled itself.
+    // Without a secret anyone can connect, so an invite-only cluster trusts only the sightings of peers that it has
+    // dialled itself.
     if (options.hasSecret !== true && isClosed(cluster.map) && dialled.length === 0 && !this.#seen.has(peer)) return
     const addresses = [...new Set([...dialled, ...multiaddrs])].slice(0, SIGHTING_ADDRESS_COUNT_MAX)
     this.#take({ peer, clusterId, name, multiaddrs: addresses, memberCount, seenMs: nowMs })
   }
 
-  /** Takes the sightings of a member. */
+  /** Merges the sightings that another member has reported. */
   heard(sightings: readonly Sighting[], nowMs: number): void {
     for (const { agoMs, ...sighting } of sightings)
       if (agoMs < TOLD_MS_MAX && sighting.clusterId !== this.#node.cluster.clusterId)
@@ -92,7 +93,7 @@ export class OtherClusters {
   #warn({ clusterId, name, multiaddrs, memberCount }: Seen): void {
     const { cluster, log } = this.#node
     log.warn(
-      'there are two clusters with this name, each with its own data, and nothing merges them: keep one; stop the nodes of the other, move their data directories away, and start them with --join (docs/how-to/is-it-well.md, "Two clusters")',
+      'there are two clusters with this name, each with its own data, and nothing merges them: keep one; stop the nodes of the other, move their data directories away, and start them with --join (docs/how-to/health-checks.md, "Two clusters")',
       {
         clusterId: cluster.clusterId,
         members: cluster.map?.members.length,
@@ -104,7 +105,10 @@ export class OtherClusters {
     )
   }
 
-  /** A dial that expects one peer is broken off before a handshake, so it does not show whose node has answered. */
+  /**
+   * A dial for a specific peer id is aborted before the handshake, so it does not reveal the cluster of the node that
+   * responded.
+   */
   dialFailed(target: PeerId | Multiaddr, reason: string, nowMs: number): void {
     const peer = (isPeerId(target) ? target : target.split('/p2p/').at(-1)) as PeerId
     if (reason.includes(OTHER_NODE_ANSWERS) && this.#node.cluster.isMember(peer) && !this.#displaced.has(peer))
@@ -128,7 +132,8 @@ export class OtherClusters {
   }
 
   /**
-   * Dials whoever is at a member's addresses, unless that is known: this node, or one that is connected or was seen.
+   * Dials a member's addresses to identify the node there, unless it is this node, is connected, or was already
+   * sighted.
    */
   #examine(member: PeerId): void {
     const { transport, effects } = this.#node

@@ -23,15 +23,15 @@ export interface PeerHealth {
    * demand.
    */
   isConnected(member: MemberId): boolean | undefined
-  /** Whether a member has just failed to answer this node. It may be slow, or may have lost power a moment ago. */
+  /** Whether a member has just failed to respond to this node. It may be slow, or may have lost power a moment ago. */
   isSilent(member: MemberId, nowMs: number): boolean
-  /** Whether a peer that is present has not answered lately, and may soon be declared dead. */
+  /** Whether a peer that is present has not responded lately, and may soon be declared dead. */
   isSuspect(peer: PeerId): boolean
   /** Whether a member is alive and not connected, and the last attempt to connect to it has failed. */
   isOutOfReach(peer: PeerId, nowMs: number): boolean
   /**
    * The connected members that get this node's periodic reports. In a large cluster, these are only the ones whose
-   * connections stay open anyway, the voters of the cluster map, and members without copies.
+   * connections stay open anyway, the voters of the cluster map, and members without replicas.
    */
   audience(): PeerId[]
   /** The generation (start count) of a peer's newest process, or undefined if this node has heard of none. */

@@ -32,17 +32,17 @@ const DISCOVER_LATER_MS = 20_000
 const PROVIDE_DELAY_FACTOR = 15
 /** Milliseconds between two searches in the DHT while this node is alone or some members are missing. */
 const DISCOVER_EVERY_MS = 10_000
-/** A member counts as silent if it has not answered a frame for this many ms. Most answers take a few ms. */
+/** A member counts as silent if it has not responded to a frame for this many ms. Most responses take a few ms. */
 const SILENT_MS = 200
 /** The maximum number of members that are looked up in the DHT at one time. */
 const FIND_MAX = 4
 /**
  * How many addresses of a peer are dialled after a DHT search. With more, a peer whose first addresses are outdated is
- * reached sooner. With fewer, a wrong answer from the DHT causes fewer useless dials.
+ * reached sooner. With fewer, a wrong response from the DHT causes fewer useless dials.
  */
 const FOUND_ADDRESSES_MAX = 2
 
-/** How often this node checks for changes of its own addresses and for peers that do not answer, in ms. */
+/** How often this node checks for changes of its own addresses and for peers that do not respond, in ms. */
 const CHECK_EVERY_MS = 500
 
 /**
@@ -52,8 +52,8 @@ const CHECK_EVERY_MS = 500
 const DEAD_HANG_UP_PROBES = 2
 
 /**
- * Members without copies are pinged once in this many probe intervals. `Silences` then closes the connections of those
- * that have vanished.
+ * Members without replicas are pinged once in this many probe intervals. `Silences` then closes the connections of
+ * those that have vanished.
  */
 const LISTENER_PING_PROBES = 5
 
@@ -100,7 +100,7 @@ export class PeerManager implements PeerHealth {
    * doubles each time, so that a faulty peer cannot fill the log.
    */
   #unsignedLogAt = 1
-  /** The questions for this node's clock in pings whose acks are not sent yet. */
+  /** The clock requests of received pings whose acks are not sent yet. */
   readonly #askedMs = new Map<PeerId, number>()
 
   constructor(node: ClusterContext, random: Prng) {
@@ -151,7 +151,7 @@ export class PeerManager implements PeerHealth {
     return this.#membership.members()
   }
 
-  /** The health of this node in its own eyes, from 0 (healthy) to 8 (its event loop is busy, or its network is bad). */
+  /** This node's local health score, from 0 (healthy) to 8 (its event loop is busy, or its network is bad). */
   get localHealth(): number {
     return this.#membership.localHealth
   }
@@ -228,7 +228,9 @@ export class PeerManager implements PeerHealth {
     )
   }
 
-  /** Whether a member has just failed to answer this node. It may be slow, or may have lost its power a moment ago. */
+  /**
+   * Whether a member has just failed to respond to this node. It may be slow, or may have lost its power a moment ago.
+   */
   isSilent(member: MemberId, nowMs: number): boolean {
     const peer = this.#node.cluster.peerOf(member)
     return peer !== undefined && this.#silences.isUnanswered(peer, SILENT_MS, nowMs)
@@ -258,7 +260,7 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Whether dials to a peer keep failing (`isUnreached`), although the peer is alive and has kept answering probes
+   * Whether dials to a peer keep failing (`isUnreached`), although the peer is alive and has kept responding to probes
    * through other nodes.
    */
   isSeparated(peer: PeerId, nowMs: number): boolean {
@@ -266,8 +268,8 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Whether membership suspects a peer: the peer has not answered lately, and will be declared dead if it does not
-   * answer soon.
+   * Whether membership suspects a peer: the peer has not responded lately, and will be declared dead if it does not
+   * respond soon.
    */
   isSuspect(peer: PeerId): boolean {
     return this.#membership.get(peer)?.record.health === 'suspect'
@@ -287,8 +289,8 @@ export class PeerManager implements PeerHealth {
 
   /**
    * Called when frames are sent to the peer. This node then expects to hear back, and pings the peer if it does not.
-   * But if the frames only answer probes from a peer that this node does not monitor, no reply is expected. Without
-   * that exception, the two would ping each other forever, and their connection would never become idle.
+   * But if the frames are only acks for probes from a peer that this node does not monitor, no reply is expected.
+   * Without that exception, the two would ping each other forever, and their connection would never become idle.
    */
   sent(to: PeerId, isAnswer: boolean): void {
     this.#idle.used(to)
@@ -305,7 +307,7 @@ export class PeerManager implements PeerHealth {
   /** Called when a peer of the same cluster has completed its handshake. */
   accepted(peer: PeerId, hello: Hello, nowMs: number): void {
     this.#idle.connected(peer)
-    // It is never dialled, so its addresses are not kept.
+    // A member without replicas is never dialled, so its addresses are not kept.
     if (hello.hasNoCopies === true) return this.#membership.listenerConnected(peer)
     this.#unreached.forget(peer)
     this.#down.delete(peer)
@@ -334,7 +336,7 @@ export class PeerManager implements PeerHealth {
     this.#membership.step(from, message, nowMs)
   }
 
-  /** Adds the question for the peer's clock to a ping, and the answer to an ack. */
+  /** Adds a clock request to a ping, and this node's clock reading to an ack. */
   #withClock(to: PeerId, message: MembershipMessage): MembershipMessage {
     const {
       time,
@@ -358,7 +360,7 @@ export class PeerManager implements PeerHealth {
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
       this.#membership.updateSelf({ multiaddrs: addressesToTell(this.#node.transport.multiaddrs()) }, nowMs)
       for (const peer of this.#silences.unanswered(nowMs)) {
-        // `probeNow` returns false if the peer has just answered a probe. Keep that connection: the peer may simply
+        // `probeNow` returns false if the peer has just responded to a probe. Keep that connection: the peer may simply
         // have had nothing more to send.
         if (!this.#membership.probeNow(peer, nowMs)) continue
         if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs))
@@ -417,7 +419,7 @@ export class PeerManager implements PeerHealth {
     return this.isDown(peer) || this.#membership.get(peer)?.record.health === 'left'
   }
 
-  /** Called when a peer has answered a probe only through another node. Warns once if this goes on. */
+  /** Called when a peer has responded to a probe only through another node. Warns once if this continues. */
   #reachedIndirectly(peer: PeerId): void {
     const record = this.#unconnectedMember(peer)
     if (record === undefined || !this.#unreached.reachedByOthers(peer, record.generation, this.#nowMs)) return
@@ -440,7 +442,7 @@ export class PeerManager implements PeerHealth {
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
     // The peer is known already, and in a large cluster not all nodes need to be connected.
     if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return
-    // The DHT's answers are not signed. Their addresses are tried, but do not replace those that the peer itself
+    // The DHT's responses are not signed. Their addresses are tried, but do not replace those that the peer itself
     // announced. The first address is always dialled, since it is the most likely to work. The remaining dials go to
     // addresses picked at random: a fixed order might pick, every time, addresses in networks that this node can never
     // reach.
@@ -507,7 +509,7 @@ export class PeerManager implements PeerHealth {
   /**
    * Closes connections to dead members. During a network partition such a connection may stay open for a long time, and
    * would prevent a new dial. It is not closed immediately, because the member may have been declared dead by a node
-   * that was itself cut off. A member that hears of its own death refutes it.
+   * that was itself isolated. A member that hears of its own death refutes it.
    */
   #hangUp(nowMs: number): void {
     for (const [peer, atMs] of this.#hangUpAtMs) {
@@ -567,7 +569,7 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Carries out the actions that `Membership` has requested since the last call, such as sending messages and storing
+   * Executes the actions that `Membership` has requested since the last call, such as sending messages and storing
    * records.
    */
   #carryOut(): void {

@@ -4,9 +4,9 @@ import { RELAYS_MAX } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { PeerHealth } from './peer-health.js'
 
-/** How often the connections are looked at, in ms. The transport does not report that a direct way has appeared. */
+/** How often the connections are checked, in ms. The transport does not report that a direct route has appeared. */
 const CHECK_EVERY_MS = 500
-/** A node keeps its reservations for this many ms after it last lacked a direct way to a member. */
+/** A node keeps its relay reservations for this many ms after it last lacked a direct route to a member. */
 const RESERVED_MS = 30_000
 /** While a member stays out of reach, other relays are tried after this many ms: longer than a dial takes to fail. */
 const ROTATE_EVERY_MS = 5000
@@ -15,7 +15,7 @@ const REPEAT_MS = 10_000
 /** A report expires after this many ms, because the one that withdraws it is sent only once. */
 const REPORT_EXPIRES_MS = 2.5 * REPEAT_MS
 
-/** Two members that have no direct way to each other. */
+/** Two members that have no direct route to each other. */
 export interface RelayedPair {
   readonly members: readonly [MemberId, MemberId]
   /** The relay that connects them. Undefined while they look for another one. */
@@ -24,7 +24,7 @@ export interface RelayedPair {
   readonly possibleRelays: readonly MemberId[]
 }
 
-/** How many nodes may fail, whichever they are, while the pairs keep a relay. Infinity if there is no pair. */
+/** How many arbitrary nodes may fail while every pair keeps a relay. Infinity if there is no pair. */
 export const spareRelays = (pairs: readonly RelayedPair[]): number =>
   pairs.reduce((lowest, { possibleRelays }) => Math.min(lowest, Math.max(0, possibleRelays.length - 1)), Infinity)
 
@@ -33,7 +33,7 @@ export const spareRelays = (pairs: readonly RelayedPair[]): number =>
  * sends anything while this node reaches all members directly.
  */
 export class Routes {
-  /** `tick` is called at least once a second anyway. */
+  /** No timer is needed: `tick` is called at least once a second anyway. */
   readonly nextDeadlineMs = Infinity
   readonly #node: NodeContext
   readonly #peers: PeerHealth
@@ -110,8 +110,9 @@ export class Routes {
   }
 
   /**
-   * The relays that are in use stay. Then come members that need no relay themselves, since the others are likely to
-   * share this node's home. Before any pair is relayed, the two kinds look alike, so all get their turn.
+   * Chooses this node's relays. Those in use are kept. Then come members that need no relay themselves, since the
+   * others are likely to share this node's private network. Before any pair is relayed, the two kinds look alike, so
+   * all are tried in rotation.
    * @param turn changes from time to time while the present relays do not lead to all members
    */
   #choose({ direct, relayed }: RouteReport, turn: number | undefined): PeerId[] {
@@ -120,7 +121,7 @@ export class Routes {
     const open = direct.filter((member) => !inUse.includes(member) && !this.#reports.has(member))
     const others = direct.filter((member) => !inUse.includes(member) && this.#reports.has(member))
     const ranked = [...inUse, ...open, ...others]
-    // The first place is kept for the best, so that the search does not cut the connections that work.
+    // The best-ranked relays are exempt from rotation, so that it does not break working connections.
     const kept = turn === undefined ? ranked : ranked.slice(0, Math.min(Math.max(1, inUse.length), RELAYS_MAX - 1))
     const rest = ranked.slice(kept.length)
     const from = ((turn ?? 0) * (RELAYS_MAX - kept.length)) % Math.max(1, rest.length)
@@ -140,7 +141,8 @@ export class Routes {
     const text = report.relayed.length === 0 ? '' : JSON.stringify(report)
     if (text === this.#sent.text && (text === '' || nowMs - this.#sent.atMs < REPEAT_MS)) return
     this.#sent = { text, atMs: nowMs }
-    // Also to the relays: what they pass on is no frame to them, so they would close the connection as idle.
+    // The report also goes to the relays. They do not count relayed traffic as frames, and would close the connection
+    // as idle.
     for (const peer of new Set([...this.#peers.audience(), ...this.#relays])) this.#node.outbox.cluster(peer, report)
   }
 }

@@ -3,10 +3,10 @@ import type { PeerId } from '../../base/index.js'
 /** If a connected peer has sent nothing for this many ms after a frame was sent to it, the peer is probed. */
 const PROBE_AFTER_MS = 1000
 /**
- * A connection is closed as dead after this many checks (half a second apart) without an answer. This node does not
+ * A connection is closed as dead after this many checks (half a second apart) without a response. This node does not
  * wait for another node to confirm that the peer is running, because a network outage or a firewall restart kills the
  * other nodes' connections too. The limit is a number of checks, not a timeout, because this node may have been too
- * busy to read an answer.
+ * busy to read a response.
  */
 const CHECKS_MAX = 2
 /**
@@ -21,11 +21,11 @@ const HANG_UP_INTERVAL_MS = 10_000
  * an hour to notice this. The membership protocol never notices, because other nodes still reach the peer.
  */
 export class Silences {
-  /** For each peer that has not answered, the time at which this node sent the first of the unanswered frames. */
+  /** For each peer that has not responded, the time at which this node sent the first of the unacknowledged frames. */
   readonly #sinceMs = new Map<PeerId, number>()
   /** The time at which a connection to each peer was last closed because it was dead. */
   readonly #hungUpMs = new Map<PeerId, number>()
-  /** Number of checks without an answer, for each probed peer. */
+  /** Number of checks without a response, for each probed peer. */
   readonly #checks = new Map<PeerId, number>()
 
   get count(): number {
@@ -53,7 +53,7 @@ export class Silences {
     this.#hungUpMs.delete(peer)
   }
 
-  /** Peers that should be probed because they do not answer. */
+  /** Peers that should be probed because they do not respond. */
   unanswered(nowMs: number): PeerId[] {
     return [...this.#sinceMs].flatMap(([peer, sinceMs]) => (nowMs - sinceMs >= PROBE_AFTER_MS ? [peer] : []))
   }
@@ -65,7 +65,7 @@ export class Silences {
   }
 
   /**
-   * Counts another check without an answer from a probed peer.
+   * Counts another check without a response from a probed peer.
    * @returns whether to close the connection, because it is dead
    */
   countCheck(peer: PeerId, nowMs: number): boolean {
@@ -76,7 +76,7 @@ export class Silences {
 
   /**
    * Whether the connection to a peer is dead and should be closed. To be called if other nodes have heard from the
-   * peer, or if the peer has not answered `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
+   * peer, or if the peer has not responded to `CHECKS_MAX` checks. True at most once per `HANG_UP_INTERVAL_MS`.
    */
   shouldHangUp(peer: PeerId, nowMs: number): boolean {
     const sinceMs = this.#sinceMs.get(peer)

@@ -4,7 +4,10 @@ import { DIALLED_SELF, LAN, SOURCE_ADDRESSES_MAX } from '../../ports/index.js'
 import type { AddressSource, Resolution } from '../../ports/index.js'
 import type { ClusterContext } from './cluster-context.js'
 
-/** A source's answer and a dial's failure count for this many ms. A node that searches renews both much sooner. */
+/**
+ * A source's resolution and a dial's failure stay valid for this many ms. During discovery, both are refreshed much
+ * sooner.
+ */
 const LATELY_MS = 20_000
 /**
  * An address at which this node has reached itself is dialled again after this many ms. It may be that of a load
@@ -16,7 +19,7 @@ const SHOWN_MAX = 8
 
 /** An address that a source has given, and what this node knows about it now. */
 export type DiscoveredAddress = { readonly multiaddr: Multiaddr } & (
-  | /** No dial has ended lately, or the peer that answered has disconnected since. */ { readonly state: 'untried' }
+  | /** No dial has ended lately, or the peer that responded has disconnected since. */ { readonly state: 'untried' }
   | { readonly state: 'failed'; readonly reason: string }
   | { readonly state: 'own' }
   /** The transport is connected. The peer's handshake may not have arrived yet. */
@@ -25,19 +28,19 @@ export type DiscoveredAddress = { readonly multiaddr: Multiaddr } & (
 
 /** What a node has found through `join` and the LAN. It is kept current while the node has no cluster. */
 export interface Discovery {
-  /** The sources that have not answered lately, or whose last answer was an error. */
+  /** The sources that were not resolved recently, or whose last resolution failed. */
   readonly unanswered: readonly AddressSource[]
   readonly addresses: readonly DiscoveredAddress[]
 }
 
 interface Source {
   readonly source: AddressSource
-  /** False for an IP address, which stands for itself. */
+  /** Whether the source has to be resolved. False for a literal IP address. */
   readonly isResolved: boolean
   multiaddrs: readonly Multiaddr[]
-  /** The time of the last answer; -Infinity if there was none, or it was an error. */
+  /** The time of the last resolution; -Infinity if there was none, or it failed. */
   answeredMs: number
-  /** When it was last asked; Infinity until that question is answered. */
+  /** When the source was last queried; Infinity while that query is in flight. */
   askedMs: number
 }
 
@@ -45,7 +48,7 @@ interface Source {
 const shortText = (multiaddr: Multiaddr): string =>
   multiaddr.replace(/^\/ip4\/(.+?)\/tcp\/(\d+).*/, '$1:$2').replace(/^\/ip6\/(.+?)\/tcp\/(\d+).*/, '[$1]:$2')
 
-/** The addresses that the entries of `join` and the LAN stand for, and what became of the dials to them. */
+/** Resolves the entries of `join` and the LAN to addresses, and tracks the outcome of the dials to them. */
 export class Sources {
   readonly #node: ClusterContext
   readonly #sources: readonly Source[]
@@ -88,7 +91,7 @@ export class Sources {
     )
   }
 
-  /** Asks each source that has answered its last question, if that was at least `everyMs` ago. */
+  /** Resolves each source that has no query in flight, and was last queried at least `everyMs` ago. */
   resolve(everyMs: number, nowMs: number): void {
     for (const each of this.#sources) {
       if (nowMs - each.askedMs < everyMs) continue
@@ -97,12 +100,12 @@ export class Sources {
     }
   }
 
-  /** Takes a source's answer, and returns the addresses that are new and worth a dial. */
+  /** Records a source's resolution, and returns the addresses that are new and worth a dial. */
   resolved(source: AddressSource, { multiaddrs, error }: Resolution, nowMs: number): Multiaddr[] {
     const asked = this.#sources.find((each) => each.source === source)
     if (asked === undefined) return []
     const before = this.#all()
-    // While the name server is down, its earlier answer is the best guess.
+    // While the name server is down, its earlier result is the best guess.
     const kept = error === undefined ? [] : asked.multiaddrs
     asked.multiaddrs = [...new Set([...multiaddrs, ...kept])].slice(0, SOURCE_ADDRESSES_MAX)
     asked.answeredMs = error === undefined ? nowMs : -Infinity

@@ -56,9 +56,9 @@ export class UnreachedMembers {
   }
 
   /**
-   * To be called when a member that is not connected has answered a probe through another node.
-   * @returns true only once, after `UNREACHED_AFTER_MS` of such indirect answers: the member is certainly running, but
-   * this node cannot reach it
+   * To be called when a member that is not connected has responded to a probe through another node.
+   * @returns true only once, after `UNREACHED_AFTER_MS` of such indirect responses: the member is certainly running,
+   * but this node cannot reach it
    */
   reachedByOthers(peer: PeerId, generation: Generation, nowMs: number): boolean {
     this.failed(peer, generation, nowMs)

@@ -4,7 +4,7 @@ import type { Discovery } from './sources.js'
 
 /**
  * A place where a cluster may exist that this node has not seen, as text for operators, or undefined if there is none
- * (`src/node/cluster/DESIGN.md`, "Looking before founding").
+ * (`src/node/cluster/DESIGN.md`, "Discovery before bootstrapping").
  * @param isIntroduced whether a connected peer has sent a handshake that this node accepts
  */
 export function unsearched(

@@ -177,8 +177,8 @@ class PartitionLoader {
   }
 
   /**
-   * Lets the log begin after the stored state if only records are damaged whose entries that state contains. To Raft,
-   * this is a compaction. Any other damaged record may have entries that only this replica's vote protects.
+   * Drops the log up to the stored state, if that state covers the entries of all damaged records. To Raft, this is a
+   * compaction. Any other damaged record may have entries that only this replica's vote protects.
    * @returns why the log was shortened, if it was
    */
   #dropDamagedBeginning(): string | undefined {
@@ -201,7 +201,10 @@ class PartitionLoader {
     return damage.reason
   }
 
-  /** Undefined unless the stored state is complete. A session only prevents that a write is applied twice. */
+  /**
+   * Returns what a recovery can use, or undefined unless the stored state is complete. A session only prevents that a
+   * write is applied twice.
+   */
   #salvage(found: PartitionBoot): Salvage | undefined {
     const { state, logStart, appliedIndex, damagedKeys } = this
     const spared = state === undefined ? ['hard-state'] : ['hard-state', 'log-start', 'session']
@@ -327,7 +330,7 @@ class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
       if (!(error instanceof DecodeError)) throw error
       const reason = error.message
       if (meta.kind === 'log') {
-        // The disk gives an empty value if the key is intact.
+        // For a damaged record, the disk returns an empty value if the key is intact.
         const damage = { reason, remains: found?.bytes ?? value, isKeyIntact: value.length === 0 }
         loader.logRecords.push({ first: meta.firstIndex, entries: [], bytes: value.length, damage })
       } else {
@@ -361,7 +364,7 @@ export function loadBoot(
   return beginBoot(records, knownClusterVersion).finish()
 }
 
-/** Like `loadBoot`, but the logs may follow in pieces, so that they are never in memory as a whole. */
+/** Like `loadBoot`, but the logs may follow in chunks, so that they are never in memory all at once. */
 export function beginBoot(
   records: readonly DiskEntry[],
   knownClusterVersion: number = CLUSTER_VERSION_KNOWN
@@ -595,7 +598,7 @@ function loadPartitionRecord(
       into.slice = state.slice
       return
     }
-    default: // never reached: `parseMetaKey` refuses keys of unknown kinds
+    default: // never reached: `parseMetaKey` rejects keys of unknown kinds
   }
 }
 

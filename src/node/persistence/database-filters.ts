@@ -4,7 +4,7 @@ import type { AppliedBlock, Counts, KvWrite, OverlayObserver, RecordRange } from
 import { DiskError } from '../../ports/index.js'
 import type { FrozenState, RangeReader } from './range-reader.js'
 
-/** A filter that has reached its capacity takes about 1 % of the absent keys for present. */
+/** A filter that has reached its capacity has a false positive rate of about 1 %. */
 const BYTES_PER_KEY = 2
 /** A new filter has capacity for this many times the keys of its database; at least half as many if memory is short. */
 const CAPACITY_FACTOR = 4
@@ -12,8 +12,8 @@ const CAPACITY_FACTOR = 4
 const CAPACITY_MIN = 16_384
 const FILTER_COUNT_MIN = 4
 /**
- * A filter is built after one read of an absent key for this much of its capacity. So a scan costs about as much as the
- * reads before it, even if it fails again and again.
+ * A filter is built once the reads of absent keys reach its capacity divided by this number. So a scan costs about as
+ * much as the reads before it, even if it fails again and again.
  */
 const CAPACITY_PER_MISS = 16
 const PAGE = { countMax: 512, bytesMax: 512 * 1024, reverse: false, headsSuffice: true }
@@ -123,7 +123,7 @@ export class DatabaseFilters implements OverlayObserver {
     this.#scan(filter, state, range, keyCount)
   }
 
-  /** From now on the filter gets all writes. The oldest filters make room for it. */
+  /** Registers a filter for all further writes, evicting the oldest filters to make room. */
   #register(filter: Filter): void {
     this.#filters.delete(filter.database)
     this.#filters.set(filter.database, filter)

@@ -41,8 +41,8 @@ export function withEdits(
   const edits = SETTING_NAMES.flatMap((setting): SettingEdit[] => {
     const open = before.edits?.find((edit) => edit.setting === setting)
     if (now === undefined || now[setting] === last?.[setting]) return open === undefined ? [] : [open]
-    // If the coordinator never answered the previous edit, it may not have recorded that edit. So that edit's `before`
-    // values are carried over.
+    // If the coordinator never acknowledged the previous edit, it may not have recorded that edit. So that edit's
+    // `before` values are carried over.
     const earlier = new Set([...(open?.before ?? []), last?.[setting] ?? NO_FILE])
     earlier.delete(now[setting])
     return [{ setting, before: [...earlier].slice(-SETTING_NAME_COUNT_MAX) }]

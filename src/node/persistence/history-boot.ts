@@ -4,12 +4,15 @@ import type { HistoryLabel, MetaKey } from '../../core/disk-format/index.js'
 import type { WatchedRange } from '../../../protocols/kv/index.js'
 
 /**
- * What the disk says about the history for watches when the process starts. Damage does no harm: other nodes have the
- * same, or watches are reset.
+ * Loads the metadata of the watch history at startup. Damage does no harm: other nodes have the same history, or
+ * watches are reset.
  */
 export class HistoryBoot {
   watched: readonly WatchedRange[] = []
-  /** Oldest first. `History` takes them out, so that they do not stay in memory as long as the process runs. */
+  /**
+   * The labels of the chunks, oldest first. `History` takes them out, so that they do not stay in memory as long as the
+   * process runs.
+   */
   readonly labels: HistoryLabel[] = []
   /** The numbers of the chunks whose labels are damaged, in ascending order. */
   readonly damaged: number[] = []

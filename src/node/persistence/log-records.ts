@@ -52,10 +52,10 @@ export const logBytesOf = (entries: readonly LogEntry[]): number =>
 const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYTES
 
 /**
- * One partition's log on disk. The entries of one turn (one pass of the main loop) form one record, whose key contains
- * the index of the first entry. If a conflict truncates the log in the middle of a record, that record stays as it is.
- * The next record begins at the first truncated index, and is empty if there are no new entries yet. When the log is
- * read, a record that begins at index i discards the entries at i and above that were read from previous records.
+ * One partition's log on disk. The entries of one turn form one record, whose key contains the index of the first
+ * entry. If a conflict truncates the log in the middle of a record, that record stays as it is. The next record begins
+ * at the first truncated index, and is empty if there are no new entries yet. When the log is read, a record that
+ * begins at index i discards the entries at i and above that were read from previous records.
  */
 export class LogRecords {
   readonly #partition: PartitionId
@@ -63,7 +63,7 @@ export class LogRecords {
   /** Term and vote as this process last stored them. The term is undefined if it has not stored any yet. */
   #term: Term | undefined
   #vote: MemberId | undefined
-  /** The newest records besides those of the entries, for `storeAgain`. */
+  /** The latest hard state and log start that were stored, for `storeAgain`. */
   #hardState: HardState | undefined
   #logStart: LogStartRecord | undefined
   #spans: LogRecordSpan[]
@@ -197,7 +197,7 @@ export class LogRecords {
   compactable(bytesMax: number): LogIndex | undefined {
     if (this.#bytes <= bytesMax) return undefined
     let bytes = 0
-    // From the end, because the part that is kept for a slave can be far longer than `bytesMax`.
+    // Search from the end, because the part that is kept for a slave can be far longer than `bytesMax`.
     return this.#spans.findLast((span) => (bytes += costOf(span)) > bytesMax)?.last
   }
 

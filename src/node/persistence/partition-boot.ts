@@ -6,7 +6,7 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
 import type { LogRecordSpan } from './log-records.js'
 
-/** A wider gap in a log is none that damaged records have left. */
+/** The widest gap in a log, in entries, that is attributed to damaged records. */
 const GAP_COUNT_MAX = 2 ** 20
 
 /** The records of one partition on a node's disk when the process starts. */
@@ -37,16 +37,16 @@ export interface PartitionBoot {
   readonly failure: string | undefined
   /** See `InstallingRecord.hasRemains`. */
   readonly hasRemains?: true
-  /** Present if the log's beginning was left out because it is damaged: why. The new start is not on the disk yet. */
+  /** The reason, if the log's beginning was dropped because of damage. The new start is not on the disk yet. */
   readonly droppedLog?: string
-  /** Present with a `failure`. */
+  /** The readable remains of the replica. Only present with a `failure`. */
   readonly damaged?: DamagedBoot
 }
 
-/** A record of a log, as a start has found it. */
+/** A log record as it was read at startup. */
 export interface FoundLogRecord {
   readonly first: LogIndex
-  /** Empty if it is damaged. */
+  /** Empty if the record is damaged. */
   readonly entries: readonly LogEntry[]
   readonly bytes: number
   readonly damage?: {
@@ -61,7 +61,7 @@ export interface FoundLogRecord {
 /** The stored state of a replica that must not run, with the entries after it that can be read. Only for a recovery. */
 export interface Salvage {
   readonly boot: PartitionBoot
-  /** Up to here, no entry is missing. */
+  /** The position up to which the log has no missing entries. */
   readonly whole: LogPosition
   /** Damaged records that have to be deleted. */
   readonly staleKeys: readonly Uint8Array[]
@@ -69,7 +69,7 @@ export interface Salvage {
 
 /** What is left of a replica whose records are damaged (`../repair/DESIGN.md`, "Entries that only logs have"). */
 export interface DamagedBoot {
-  /** In the order of their keys. */
+  /** The log's records, in key order. */
   readonly logRecords: readonly FoundLogRecord[]
   /** The damaged record that has to be replaced next. Undefined if that would not let the replica run. */
   readonly wanted: FoundLogRecord | undefined
@@ -105,7 +105,7 @@ export function salvageOf(found: PartitionBoot, applied: LogPosition, staleKeys:
     // This log is not the one that the group knows, so it must not vote before the recovery has replaced it.
     voteFloor: toLogIndex(last.index + 1)
   }
-  // So that the recovery deletes them all.
+  // Clamp the records to the last index, so that the recovery deletes them all.
   const records = found.records.map((span) => ({ ...span, last: toLogIndex(Math.min(span.last, last.index)) }))
   const { index, term: wholeTerm } = whole ?? last
   return { boot: { ...found, group, records }, whole: { index, term: wholeTerm }, staleKeys }

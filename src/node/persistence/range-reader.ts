@@ -50,11 +50,14 @@ export interface BucketRecord {
 }
 
 export interface BucketResult {
-  /** In the order of the read. There may be fewer than the limits allow, even none, although the range has more. */
+  /**
+   * The records, in the order of the read. There may be fewer than the limits allow, even none, although the range has
+   * more.
+   */
   readonly records: readonly BucketRecord[]
   /** The part of the range that is still to be read, or undefined if nothing is left. */
   readonly rest: KeyRange | undefined
-  /** The record key that was looked at last, which may be that of a deleted record. Undefined if there was none. */
+  /** The record key that was examined last, which may be that of a deleted record. Undefined if there was none. */
   readonly last: Uint8Array | undefined
 }
 
@@ -117,7 +120,7 @@ export class RangeReader {
   freeze({ first, last }: BucketRange): FrozenState {
     const { disk, sides, overlay } = this.#parts
     const isBack = [...sides.now]
-    // These are copies, because the next write of a key changes the overlay's object.
+    // Copy the writes, because the next write of a key changes the write buffer's object.
     const unflushed = [...overlay.unflushed]
       .filter(({ bucket }) => bucket >= first && bucket <= last)
       .map(({ bucket, key, text, value }) => ({ bucket, key, text, value }))
@@ -211,7 +214,7 @@ export class RangeReader {
   }
 }
 
-/** For each read, copies of the overlay's writes in its range, in its order. */
+/** For each read, copies of the write buffer's writes in its range, in its order. */
 function unflushedOf(overlay: FrozenState['overlay'], reads: readonly BucketRead[]): Unflushed[][] {
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()
@@ -258,7 +261,7 @@ function decoded(
 }
 
 /**
- * Lays the unflushed writes over the disk's entries. Writes beyond the last entry count only if the disk has nothing
+ * Merges the unflushed writes into the disk's entries. Writes beyond the last entry count only if the disk has nothing
  * more.
  * @throws {DecodeError}
  */

@@ -6,16 +6,19 @@ import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 export const CHECK_EVERY_MS = 100
 /** A peer that has confirmed nothing for this many checks is stuck. */
 const STUCK_CHECKS = 20
-/** Until then it is asked what it has received after every third check, and from then on after every tenth. */
+/** A peer with unconfirmed items is probed after every third check, and after every tenth once it is stuck. */
 const [ASK_CHECKS, STUCK_ASK_CHECKS] = [3, 10]
-/** A full link is given up after this many checks without progress. At 52 KB/s, the largest item takes that long. */
+/** A full link is aborted after this many checks without progress. At 52 KB/s, the largest item takes that long. */
 const GIVE_UP_CHECKS = 200
-/** With this many unconfirmed changes of the table, later ones are merged. */
+/** With this many unconfirmed changes of the subscription table, later ones are coalesced. */
 const CHANGES_MAX = 1024
-/** How much may be unconfirmed. As large as the transport's largest window. */
+/** The send window: how many bytes may be in flight. As large as the transport's largest window. */
 const WINDOW_BYTES = 2 * 1024 * 1024
 
-/** A peer forgets a link when its connection ends, so it does no harm that the generation wraps around. */
+/**
+ * The session number of a new link. A peer forgets a link when its connection ends, so it does no harm that the
+ * generation wraps around.
+ */
 export const sessionNumber = (generation: number, count: number): number => (generation % 2 ** 20) * 2 ** 32 + count
 
 export type TopicChange = Extract<LinkItem, { kind: 'topic' }>
@@ -29,31 +32,34 @@ export type LinkFrame = Omit<PubSubFrame, 'revokedEpoch' | 'to' | 'from' | 'hasN
  */
 export class Link {
   readonly session: number
-  /** 0 until the other end is known. It never changes afterwards. */
+  /** The peer's session number, or 0 until the other end is known. It never changes afterwards. */
   peerSession = 0
   /** The newest version of this node's table that the peer has confirmed. */
   confirmedVersion = -1
-  /** Of all unconfirmed items. */
+  /** The total size of all unconfirmed items. */
   queuedBytes = 0
-  /** For how many checks the peer has owed an answer. */
+  /** For how many checks a confirmation from the peer has been outstanding. */
   quietChecks = 0
-  /** The unconfirmed items. The first `#flyingCount` are on their way. */
+  /** The unconfirmed items. The first `#flyingCount` are in flight. */
   readonly #items: LinkItem[] = []
   #flyingCount = 0
   #flyingBytes = 0
   #confirmedCount = 0
-  /** After how many items the peer has which version of this node's table. Only those that are unconfirmed. */
+  /** The unconfirmed versions of this node's subscription table, each with the item count at which the peer has it. */
   readonly #versions: Array<{ readonly count: number; readonly version: number }> = []
-  /** The changes that wait until those are confirmed: the last of each topic, and whether the peer lacks that topic. */
+  /**
+   * Coalesced table changes, held back until the queued ones are confirmed: the last of each topic, and whether the
+   * peer lacks that topic.
+   */
   readonly #merged = new Map<string, { readonly change: TopicChange; readonly isNew: boolean }>()
-  /** The version that they lead to. Undefined while changes are queued one by one. */
+  /** The table version after the coalesced changes. Undefined while changes are queued one by one. */
   #mergedVersion: number | undefined
   /** Whether a gap is unconfirmed, and whether another has to follow it. */
   #gap: 'none' | 'queued' | 'repeat' = 'none'
   #round = 1
   #receivedCount = 0
   #lostRound = 0
-  /** What has arrived since the last frame was sent. */
+  /** The bytes received since the last frame was sent, and so not confirmed yet. */
   #owedBytes = 0
   /** Why a frame has to be sent even without items. */
   #due: 'question' | 'answer' | undefined = 'question'
@@ -77,7 +83,7 @@ export class Link {
     return this.quietChecks >= ASK_CHECKS
   }
 
-  /** Undefined until the other end is known. See `sessionNumber`. */
+  /** The generation of the peer's process. Undefined until the other end is known. See `sessionNumber`. */
   get peerGeneration(): number | undefined {
     return this.peerSession === 0 ? undefined : Math.floor(this.peerSession / 2 ** 32)
   }
@@ -94,12 +100,12 @@ export class Link {
     return this.#flyingCount < this.#items.length
   }
 
-  /** Whether checks have anything to do but heartbeats. */
+  /** Whether the periodic check has work other than heartbeats. */
   get needsChecks(): boolean {
     return this.peerSession === 0 || this.#items.length > 0 || this.#owedBytes > 0
   }
 
-  /** @param version that of this node's table, if the peer has all of it after this item */
+  /** @param version the version of this node's subscription table, if the peer has all of it after this item */
   push(item: LinkItem, version?: number): void {
     const count = this.#confirmedCount + this.#items.push(item)
     this.queuedBytes += itemSizeBytes(item)
@@ -135,7 +141,7 @@ export class Link {
     this.#mergedVersion = undefined
   }
 
-  /** Asks the peer what it has received. Its answer shows a loss. */
+  /** Probes the peer for what it has received. The response reveals lost items. */
   ask(): void {
     this.#due = 'question'
   }
@@ -157,7 +163,8 @@ export class Link {
   /** Takes a frame of the other end. @returns the items that are next in order */
   take(frame: LinkFrame): readonly LinkItem[] {
     if (frame.receivedCount > this.#confirmedCount) this.#confirm(frame.receivedCount - this.#confirmedCount)
-    // Each frame behind a gap reports it. The round lets only the first report count.
+    // Every frame after a lost one causes a loss report. The round number ensures that only the first causes a
+    // retransmission.
     if (frame.lostRound === this.#round) {
       this.#round++
       this.#flyingCount = this.#flyingBytes = 0

@@ -11,7 +11,7 @@ import { PeerTable } from './peer-table.js'
 import type { Subscriptions } from './subscriptions.js'
 import type { Entry, Topics } from './topics.js'
 
-/** A link with this much in its queue takes no more publications. Changes of the table may double it. */
+/** A link with this many bytes in its queue takes no more publications. Changes of the table may double that size. */
 export const QUEUE_BYTES_MAX = 32 * 1024 * 1024
 /**
  * Heartbeats are a second apart, or further if a node would send more than 50 a second. But they come often enough that
@@ -26,7 +26,7 @@ interface Partner {
   readonly peer: PeerId
   readonly link: Link
   readonly table: PeerTable
-  /** The member that passes frames on, if the peer is a member without copies that is not connected. */
+  /** The member that passes frames on, if the peer is a member without replicas that is not connected. */
   via: PeerId | undefined
 }
 
@@ -37,25 +37,28 @@ const changeOf = ({ topic, subscribers }: Entry): TopicChange => ({
   subscriberCount: subscribers.size
 })
 
-/** The links to other nodes: which are needed, the way to each, and the tables that they exchange (`DESIGN.md`). */
+/**
+ * The links to other nodes: which are needed, the route to each, and the subscription tables that they exchange
+ * (`DESIGN.md`).
+ */
 export class Links {
   readonly counts = { published: 0, sent: 0, received: 0, linksGivenUp: 0 }
-  /** Grows with each change of this node's table. */
+  /** The version of this node's subscription table. Incremented with each change. */
   version = 0
-  /** Infinity while there is nothing to check. */
+  /** The time of the next check of the links. Infinity while there is nothing to check. */
   checkAtMs = Infinity
   readonly #node: ClusterContext
   readonly #topics: Topics
   readonly #own: Subscriptions
   readonly #outages: OutageTracker
   readonly #partners = new Map<PeerId, Partner>()
-  /** The members without copies that are connected to this node. */
+  /** The members without replicas that are connected to this node. */
   readonly #guests = new Set<PeerId>()
   #sessionCount = 0
   #hasLostMessages = false
   /** Whether a link may have something to send. */
   #isTouched = false
-  /** Whether the set of links, or the way to one, may be out of date. */
+  /** Whether the set of links, or the route to one, may be out of date. */
   #isStale = false
 
   constructor(node: ClusterContext, topics: Topics, own: Subscriptions) {
@@ -70,12 +73,14 @@ export class Links {
     return { pubsubLinks: direct.length, pubsubGuests: this.#guests.size }
   }
 
-  /** Whether all that can be sent has been. */
+  /** Whether everything that can be sent has been sent. */
   get isSettled(): boolean {
     return !this.#isTouched && [...this.#partners.values()].every(({ link }) => link.isStuck || !link.hasUnsent)
   }
 
-  /** Whether every peer that answers has this version of the table, and has named its guests. */
+  /**
+   * Whether every responsive peer has this version of the table, and has listed its connected members without replicas.
+   */
   isConfirmed(version: number): boolean {
     if (this.#isStale) this.#refresh()
     for (const { link, table } of this.#partners.values())
@@ -154,7 +159,8 @@ export class Links {
     }
     const peer = frame.from ?? sender
     if (frame.from !== undefined && (options.hasNoCopies !== true || !cluster.isMember(sender))) return
-    // `../DESIGN.md`, "When rights end". The link repeats what is dropped here.
+    // This node must learn of the sender's revocations before it delivers anything (`../DESIGN.md`, "Revoking permissions").
+    // The link retransmits the dropped frame.
     if (frame.revokedEpoch > cluster.epoch) return cluster.compare(sender, toEpoch(frame.revokedEpoch))
     if (peer === options.peer || cluster.entry.isRevoked(peer)) return
     this.#isTouched = true
@@ -163,7 +169,7 @@ export class Links {
     if (peer !== sender && !this.#isDirect(peer)) {
       this.#isStale ||= partner.via !== sender
       partner.via = sender
-      // That link tells when the peer is gone.
+      // A link to the forwarding member reports when the peer is gone.
       if (!this.#partners.has(sender)) this.#open(sender)
     }
     if (frame.peerSession !== partner.link.session) partner.link.answer()
@@ -205,14 +211,14 @@ export class Links {
       if (item.kind === 'table-end') table.isComplete = true
       else if (this.#node.cluster.isMember(peer)) {
         table.setGuest(item.peer, item.isConnected)
-        // A guest may publish and leave before this node has a link to it.
+        // A member without replicas may publish and leave before this node has a link to it.
         if (!item.isConnected && item.peer !== this.#node.options.peer && !this.#partners.has(item.peer))
           this.#own.gaps.reportAll('remote')
       }
     }
   }
 
-  /** Sends what the links have, and checks them when it is time. @returns whether anything may have changed */
+  /** Sends the links' queued items, and checks them when it is time. @returns whether anything may have changed */
   endTurn(nowMs: number): boolean {
     const isCheckDue = nowMs >= this.checkAtMs
     if (!isCheckDue && !this.#isTouched) return false
@@ -250,13 +256,13 @@ export class Links {
         'a node does not keep up with publications: closing the connection, and dropping those that wait',
         { peer, droppedBytes: link.queuedBytes }
       )
-      // Nodes that stay connected must lose nothing.
+      // Messages must not be lost between nodes that stay connected, so close the connection too.
       if (this.#isDirect(peer)) this.#node.effects.ask({ kind: 'hang-up', peer })
       this.#replace(partner)
     }
   }
 
-  /** Closes the links that lead nowhere, and opens those that this node's subscribers need. */
+  /** Closes the links that have no route, and opens those that this node's subscribers need. */
   #refresh(): void {
     this.#isStale = false
     for (const partner of this.#partners.values()) if (!this.#route(partner)) this.#close(partner)
@@ -272,15 +278,15 @@ export class Links {
     for (const { table } of this.#partners.values()) for (const guest of table.guests) need(guest)
   }
 
-  /** Chooses the way to a peer. @returns false if there is none */
+  /** Chooses the route to a peer. @returns false if there is none */
   #route(partner: Partner): boolean {
     const { peer, link, via } = partner
     const { cluster } = this.#node
     partner.via = undefined
-    // A peer that wants this link goes on asking for it.
+    // This node does not need the stuck link. A peer that needs it keeps probing.
     if (this.#own.count === 0 && link.isStuck && (link.peerSession === 0 || !this.#isDirect(via ?? peer))) return false
     if (this.#isDirect(peer)) return true
-    // The link's frames dial a member.
+    // A member needs no open connection, because sending a frame dials it.
     if (cluster.isMember(peer)) return this.#isPresent(peer)
     if (cluster.entry.isRevoked(peer)) return false
     let host = via === undefined ? undefined : this.#partners.get(via)
@@ -288,7 +294,7 @@ export class Links {
       host = undefined
     if (host === undefined || host.link.isStuck || link.isStuck) {
       const hosts = [...this.#partners.values()].filter((each) => each.table.guests.has(peer) && !each.link.isStuck)
-      // While the peer does not answer, the hosts take turns.
+      // While the peer is unresponsive, rotate through the members that it is connected to.
       host = hosts[Math.floor(link.quietChecks / 10) % hosts.length] ?? host
     }
     partner.via = host?.peer
@@ -320,7 +326,7 @@ export class Links {
     this.#partners.delete(peer)
   }
 
-  /** Begins again with empty tables and queues. A peer that was stuck still is. */
+  /** Replaces a link with a new one that has empty tables and queues. A stuck peer stays marked as stuck. */
   #replace(old: Partner): Partner {
     this.#close(old)
     const partner = this.#open(old.peer)

@@ -11,20 +11,26 @@ import type { Entry, Topics } from './topics.js'
 
 /** A watch that has ended is opened again within this many ms. */
 const RETRY_MS = 250
-/** A watch of the longest key counts 2.5 KiB. So with twice that for each topic, half is left for clients' watches. */
+/**
+ * The watch budget that each notification topic is charged. A watch of the longest key takes 2.5 KiB, so half of the
+ * budget is left for clients' watches.
+ */
 const TOPIC_BYTES = 5 * 1024
 
 /** One watch, and the topics that it serves. Topics with the same keys share it, and so have one order. */
 interface Feed {
   readonly target: WatchTarget
   readonly entries: Set<Entry>
-  /** Undefined while no watch is open. */
+  /** The reader of the feed's watch. Undefined while no watch is open. */
   reader: WatchReader | undefined
-  /** Where the last watch has ended. */
+  /** The position at which the last watch ended, and the next one resumes. */
   position: string | undefined
   /** Whether every change from now on will be delivered, at once or later from the history. */
   hasBegun: boolean
-  /** Whether subscribers expect its events: it has begun before, or a `subscribe` has stopped waiting for that. */
+  /**
+   * Whether subscribers expect the feed's events: the feed has begun before, or a `subscribe` has stopped waiting for
+   * that.
+   */
   isExpected: boolean
 }
 
@@ -42,7 +48,7 @@ export class Notifications {
   readonly #feeds = new Map<string, Feed>()
   #flags: string | undefined
   #retryAtMs = Infinity
-  /** The latest time for the next turn. */
+  /** The deadline of the next turn. */
   nextDeadlineMs = Infinity
 
   constructor(node: NodeContext, watches: WatchService, topics: Topics, subscriptions: Subscriptions) {
@@ -65,13 +71,16 @@ export class Notifications {
     return (isNamed || this.#flags !== undefined) && notifiesAny(this.flags)
   }
 
-  /** Undefined unless the topic has a subscriber on this node. */
+  /** The keys whose notifications the topic matches. Undefined unless the topic has a subscriber on this node. */
   #keysOf(topic: Topic): NotifiedKeys | undefined {
     const entry = this.#notified.size === 0 ? undefined : this.#topics.get(topic)
     return entry && this.#notified.get(entry)
   }
 
-  /** Why these topics cannot be added. Those that do not name notifications need no limit: they share one watch. */
+  /**
+   * The error if these topics exceed the limit. Topics that do not name notifications need no limit: they share one
+   * watch.
+   */
   excess(topics: readonly Topic[]): KvErrorDetail | undefined {
     const countMax = Math.floor(this.#node.options.tuning.watchesBytesMax / TOPIC_BYTES)
     const count = topics.filter(
@@ -171,7 +180,7 @@ export class Notifications {
     }
   }
 
-  /** Only the feed's own topics get it: another feed may bring the same change for its topics. */
+  /** Delivers a change only to the feed's own topics: another feed may bring the same change for its topics. */
   #notify({ entries }: Feed, change: KeyChange): void {
     for (const publication of notificationsOf(change, this.flags)) {
       const { channel } = publication

@@ -29,11 +29,11 @@ const UNDERSCORE = 0x5f
 export interface NotifiedKeys {
   /** Covers all keys whose notifications the topic matches. */
   readonly target: WatchTarget
-  /** Whether the topic asks for notifications by name. A pattern such as `*` only happens to match them. */
+  /** Whether the topic requests notifications by name. A pattern such as `*` only happens to match them. */
   readonly isNamed: boolean
 }
 
-/** Undefined if no notification can match the topic. */
+/** The keys whose keyspace notifications a topic matches. Undefined if no notification can match the topic. */
 export function notifiedKeys({ kind, name }: Topic): NotifiedKeys | undefined {
   if (kind === 'shard' || (kind === 'channel' && name[0] !== UNDERSCORE)) return undefined
   const glob = kind === 'pattern' ? new Glob(name) : undefined

@@ -9,13 +9,13 @@ const ATTRIBUTION_MS = 5000
 /** A period without an established link to a member. */
 interface Outage {
   readonly sinceMs: number
-  /** That of the member's process before the outage. Undefined if there was no link. */
+  /** The generation of the member's process before the outage. Undefined if there was no link. */
   readonly generation: number | undefined
   /** Whether the fault seems to be at this node. */
   isLocal: boolean
 }
 
-/** Tracks the members whose messages do not arrive, and whether this node is the one that is cut off (`DESIGN.md`). */
+/** Tracks the members whose messages do not arrive, and whether this node is the one that is isolated (`DESIGN.md`). */
 export class OutageTracker {
   readonly #node: ClusterContext
   readonly #gaps: GapNotifier
@@ -37,7 +37,9 @@ export class OutageTracker {
     this.#localFaultAtMs = nowMs
   }
 
-  /** A peer's link has ended, or cannot be established. Members without copies are not tracked: they need not return. */
+  /**
+   * A peer's link has ended, or cannot be established. Members without replicas are not tracked: they need not return.
+   */
   noteLoss(peer: PeerId, link: Link | undefined): void {
     if (this.#outages.has(peer)) return
     this.#gaps.reportAll('remote')

@@ -3,14 +3,14 @@ import type { Topic } from '../../ports/index.js'
 import { TableSize } from './table-size.js'
 import type { Entry, Topics } from './topics.js'
 
-/** Twice what a member accepts. */
+/** The limit on a peer's connected members without replicas: twice what a member accepts. */
 const GUESTS_MAX = 1024
 
-/** This node's copy of a peer's table. Its counts are kept in the entries of `Topics`. */
+/** This node's copy of a peer's subscription table. Its counts are kept in the entries of `Topics`. */
 export class PeerTable {
-  /** Whether all that the peer had when the link came up has arrived. */
+  /** Whether the peer's initial table, as of the opening of the link, has arrived completely. */
   isComplete = false
-  /** The members without copies that are connected to the peer. */
+  /** The members without replicas that are connected to the peer. */
   readonly guests = new Set<PeerId>()
   readonly #peer: PeerId
   readonly #topics: Topics

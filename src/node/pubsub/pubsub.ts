@@ -32,10 +32,10 @@ const QUEUE_FULL: KvErrorDetail = {
   retryAfterSeconds: 1
 }
 
-/** A call whose answer waits for other nodes. */
+/** A call whose result waits for other nodes. */
 interface Waiter {
   readonly timeoutMs: number
-  /** Set at the end of its first turn, since the node has no clock between turns. */
+  /** Set at the end of the call's first turn, since the node has no clock between turns. */
   deadlineMs?: number
   isReady(): boolean
   done(): void
@@ -84,7 +84,7 @@ export class PubSub implements PubSubApi {
     detail ??= this.#subscriptions.add(subscriber, topics, (added) => this.notifications.excess(added))
     if (detail !== undefined) return done({ kind: 'failed', detail })
     if (isFirst) this.links.openAll()
-    // A client in Sentinel mode subscribes just when a node has failed, and sends no command until this is answered.
+    // A client in Sentinel mode subscribes just when a node has failed, and sends no command until it has the reply.
     if (topics.length > 0 && topics.every(isSentinelEvent)) return done(undefined)
     const { version } = this.links
     const confirm = (): void => {

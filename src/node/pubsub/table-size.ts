@@ -1,6 +1,6 @@
 import type { Entry } from './topics.js'
 
-/** With these two limits, a node's table takes at most some 70 MB on each node. */
+/** With these two limits, a node's subscription table takes at most some 70 MB on each node. */
 export const TOPICS_MAX = 100_000
 const NAME_BYTES_MAX = 8 * 1024 * 1024
 /**
@@ -10,7 +10,9 @@ const NAME_BYTES_MAX = 8 * 1024 * 1024
 const PATTERN_WEIGHT_MAX = 256 * 1024
 const SEARCH_WEIGHT = 64
 
-/** How large the table of one node is. The same limits hold for this node's table and for the copies of others. */
+/**
+ * The size of one node's subscription table. The same limits hold for this node's table and for the copies of others.
+ */
 export class TableSize {
   topicCount = 0
   #nameBytes = 0

@@ -11,14 +11,14 @@ export class Entry {
   readonly topic: Topic
   readonly key: string
   readonly glob: Glob | undefined
-  /** Those of this node. */
+  /** The subscribers on this node. */
   readonly subscribers = new Set<Subscriber>()
-  /** How many each other node has, if it has any, and their sum. */
+  /** The subscriber count of each other node that has subscribers, and the sum of these counts. */
   countByPeer: Map<PeerId, number> | undefined
   remoteCount = 0
 
   constructor({ kind, name }: Topic) {
-    // A view would keep the whole request or frame in memory.
+    // Copy the name: a view would keep the whole request or frame in memory.
     this.topic = { kind, name: asBuffer(new Uint8Array(name)) }
     this.key = keyOf(name)
     this.glob = kind === 'pattern' ? new Glob(name) : undefined
@@ -62,7 +62,7 @@ export class Topics {
       for (const entry of entries.values()) if (entry.subscribers.size > 0) yield entry
   }
 
-  /** The caller adds a subscriber to the entry, or else releases it. */
+  /** Returns the topic's entry, creating it if needed. The caller must add a subscriber or release the entry. */
   open(topic: Topic): Entry {
     let entry = this.get(topic)
     if (entry === undefined) {
@@ -77,7 +77,7 @@ export class Topics {
     if (entry.subscriberCount === 0) this.#byKind[entry.topic.kind].delete(entry.key)
   }
 
-  /** The channel itself comes before the patterns, as in Redis. */
+  /** The entries that match a publication. The channel itself comes before the patterns, as in Redis. */
   matching({ kind, channel }: Pick<Publication, 'kind' | 'channel'>): Entry[] {
     const exact = this.#byKind[kind].get(keyOf(channel))
     const found = exact === undefined ? [] : [exact]

@@ -1,4 +1,4 @@
-/** What a member answers when it is asked for records, and what such an answer means (`DESIGN.md`, "Which copy"). */
+/** Builds and classifies the responses to record repair requests (`DESIGN.md`, "Which copy"). */
 import type { Bucket, LogIndex, MemberId } from '../../base/index.js'
 import { isHole } from '../../core/disk-format/index.js'
 import type { RecordCopy } from '../../../protocols/kv/index.js'
@@ -8,15 +8,15 @@ import type { Replica } from '../replicas/replica.js'
 import { copyInMemory, headOf, holeFor, isWhole, readCopy } from './copies.js'
 import type { Remains } from './copies.js'
 
-/** The replica whose state has this bucket, even if it is sealed or waits for a refill. */
+/** The replica whose state has this bucket, even if it is sealed or waits for a resync. */
 export function holderOf({ replicas }: ClusterContext, bucket: Bucket): Replica | undefined {
   const queue = replicas.queueAt(bucket)
   return queue?.machine.counts.holds(bucket) === true ? queue.replica : undefined
 }
 
 /**
- * What this node has of a record, whatever state its replica is in. Reports damage that it meets.
- * @param hole what stood for the record when this node found it lost, if it did
+ * This node's copy of a record, whatever state its replica is in. Reports damage that it finds.
+ * @param hole the placeholder of the record when this node found it lost, if it did
  * @returns undefined if the disk cannot tell at the moment
  */
 export function answerFor(
@@ -50,7 +50,7 @@ export function answerFor(
   }
 }
 
-/** A damaged record that is the present one of a replica. */
+/** A damaged record that belongs to a replica's current state. */
 export interface PresentDamage {
   readonly remains: Remains
   readonly replica: Replica
@@ -63,12 +63,12 @@ export interface PresentDamage {
  * - `same`: the member's state is one in which this replica had the damaged record, so its copy is that record.
  * - `ahead`: that may be so once this replica has caught up.
  * - `later`: the member may get the record from the log, or has a newer one.
- * - `unclear`: it has a record, or has deleted it, in another partition: a split or merge is under way.
+ * - `unclear`: it has a record, or has deleted it, in another partition: a split or merge is in progress.
  * - `none`: it has no good copy.
  */
 export type Meaning = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
 
-/** The meaning of an answer whose bytes do not fit the remains. */
+/** Classifies a response whose bytes do not match the remains of the damaged record. */
 export function meaningOf(
   storageKey: Uint8Array,
   member: MemberId,
@@ -95,8 +95,8 @@ export function meaningOf(
       !follower.isBeingFilled
     )
       return 'later'
-    // The log no longer reaches back to a member that has kept up. The next answer will be from a later index.
-    // That is not so if it waits for this master's snapshot, which waits for this repair.
+    // The log no longer reaches back to a member that has kept up. The next response will be from a later index. That
+    // is not so if it waits for this master's snapshot, which waits for this repair.
     const isStuck = !hasRecord && follower?.isBeingFilled === true
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'

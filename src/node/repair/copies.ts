@@ -1,4 +1,4 @@
-/** What this node has of a record, and whether a copy from elsewhere is the same record. */
+/** Reads this node's copy of a record, and checks whether another member's copy is the same record. */
 import { DecodeError, keyText } from '../../base/index.js'
 import {
   checksumOf,
@@ -18,13 +18,13 @@ import type { RecordName } from '../context/record-repairs.js'
 
 /** What is left of a damaged record. */
 export interface Remains {
-  /** Undefined if nothing can be trusted. */
+  /** The record's head. Undefined if no part of the record can be trusted. */
   readonly head: RecordHead | undefined
   /** Without a head: the checksum that is stored, and the one of the stored bytes. One of them may be intact. */
   readonly checksums: readonly number[]
-  /** Set if the record is a hole. */
+  /** Set if the record is a hole (the placeholder of a lost value). */
   readonly hole: Uint8Array | undefined
-  /** The same for the same damaged record. */
+  /** Identifies the damage: reading the same damaged record again gives the same id. */
   readonly id: string
 }
 
@@ -32,7 +32,7 @@ export type StoredCopy =
   | { readonly kind: 'record'; readonly record: Uint8Array }
   | { readonly kind: 'absent' }
   | { readonly kind: 'damaged'; readonly remains: Remains; readonly reason: string }
-  /** The failure is not one of this record alone. With `isPassing`, the next read may work. */
+  /** The read failure is not limited to this record. With `isPassing` it is transient, so the next read may work. */
   | { readonly kind: 'failed'; readonly reason: string; readonly isPassing: boolean }
 
 /** Undefined if `decode` throws a `DecodeError`. */
@@ -100,7 +100,7 @@ export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuf
   }
 }
 
-/** The record as the overlay or the cache has it. Undefined if they do not know it. */
+/** The record as the write buffer or the cache has it. Undefined if they do not know it. */
 export function copyInMemory({ overlay, sides }: NodeContext, { bucket, key }: RecordName): StoredCopy | undefined {
   const known = overlay.get(bucket, key, recordText(bucket, key))
   if (known === undefined) return undefined

@@ -5,17 +5,20 @@ import type { LogEntry } from '../../../protocols/replication/index.js'
 
 /** Versions of a record are compared in blocks of this many bytes. */
 const BLOCK_BYTES = 256
-/** At most this many mixtures are tried, since each fits by chance once in 2^32, and this many bytes of them. */
+/**
+ * Limits on the number and total size of the block combinations to try. Each matches the checksum by chance once in
+ * 2^32.
+ */
 const MIXTURES = { countMax: 256, bytesMax: 256 * 1024 * 1024 }
 
 /** The entries that one member has sent. */
 export interface ReceivedLog {
   readonly entries: LogEntry[]
-  /** Whether all of them come from records with a valid checksum. */
+  /** Whether all entries come from records with a valid checksum. */
   isIntact: boolean
 }
 
-/** The record with as many of the first entries as make it this long, or undefined if no number does. */
+/** Encodes the prefix of `entries` that gives a record of exactly `sizeBytes`. Undefined if there is no such prefix. */
 function recordOfSize(key: Uint8Array, entries: readonly LogEntry[], sizeBytes: number): Buffer | undefined {
   for (let low = 1, high = entries.length; low <= high;) {
     const count = (low + high) >>> 1
@@ -27,7 +30,7 @@ function recordOfSize(key: Uint8Array, entries: readonly LogEntry[], sizeBytes: 
   return undefined
 }
 
-/** A run of blocks in which the versions differ, with one of each group of versions that agree there. */
+/** A run of blocks in which the versions differ, with one representative of each distinct content. */
 interface Difference {
   readonly from: number
   to: number
@@ -49,8 +52,8 @@ function differencesOf(versions: readonly Buffer[], sizeBytes: number): Differen
 }
 
 /**
- * The record that `remains` once were, or undefined. The other logs may have other entries, so only the record's own
- * checksum decides.
+ * Reconstructs the original record from `remains`, or returns undefined. The other logs may have other entries, so only
+ * the record's own checksum decides.
  * @param logs for each member, its entries from the record's first index on
  */
 export function restoredLogRecord(

@@ -13,24 +13,24 @@ import type { ReceivedLog } from './log-remains.js'
 
 /** The time between two attempts doubles from the first to the second value, in ms. */
 const RETRY_MS = { min: 1000, max: 8000 }
-/** A reply has one entry, or as many as make this many bytes and this count. */
+/** The size limits of a reply. A single entry may exceed them. */
 const REPLY = { bytesMax: 1024 * 1024, countMax: 1024 }
 
 interface Attempt {
   readonly first: LogIndex
-  /** What each member that was asked has sent so far, from `first` on. */
+  /** The entries that each queried member has sent so far, from `first` on. */
   readonly logs: Map<MemberId, ReceivedLog>
   readonly waitMs: number
-  /** Infinity while the restored record is being written. */
+  /** The time of the next attempt. Infinity while the restored record is being written. */
   dueMs: number
 }
 
 /**
  * Restores the damaged log of a replica that no master replaces (`DESIGN.md`, "Entries that only logs have"), and
- * answers the members that do the same.
+ * responds to the members that do the same.
  */
 export class LogRepairs {
-  /** It needs no turn of its own: a node has one at least once a second. */
+  /** No timer is needed: a node runs a turn at least once a second. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #attempts = new WeakMap<Replica, Attempt>()
@@ -68,7 +68,7 @@ export class LogRepairs {
     if (peer !== undefined) this.#node.outbox.kv(peer, { kind: 'entries-request', partition, index })
   }
 
-  /** Handles a message of a peer. Only members get answers, and only theirs are used. */
+  /** Handles a message of a peer. Only members get responses, and only theirs are used. */
   step(from: PeerId, message: LogRepairMessage): void {
     const { cluster, replicas, outbox } = this.#node
     const { partition } = message

@@ -4,9 +4,11 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import { holderOf } from './answers.js'
 import { readCopy } from './copies.js'
 
-/** Beyond this many, the oldest is forgotten. It is found again when something reads it. */
+/**
+ * The maximum number of tracked lost records. Beyond it the oldest is evicted, and is detected again when it is read.
+ */
 const COUNT_MAX = 10_000
-/** A list checks each record against the disk at most this often, in ms. */
+/** `list` checks each record against the disk at most this often, in ms. */
 const CHECK_EVERY_MS = 1000
 /** For this many ms after a lost record was replaced, other members are still told of its hole. */
 const REPLACED_KEPT_MS = 60_000
@@ -15,7 +17,7 @@ export interface LostRecord extends RecordName {
   /** The `Remains.id` of what is on the disk, and of what was there before a hole took its place. */
   readonly ids: readonly string[]
   readonly hole: Uint8Array
-  /** When the members last answered. */
+  /** When the members last responded. */
   readonly atMs: number
 }
 
@@ -54,7 +56,9 @@ export class LostRecords {
     this.#replaced.set(text, { hole, untilMs: this.#node.turn.nowMs + REPLACED_KEPT_MS })
   }
 
-  /** Writes do not pass through here, so this is where replaced records are forgotten. */
+  /**
+   * Lists the lost records in a range. Also drops those that were overwritten, since this class does not see writes.
+   */
   list({ first, last }: BucketRange): RecordName[] {
     const node = this.#node
     const names: RecordName[] = []

@@ -21,35 +21,40 @@ import { LostRecords } from './lost-records.js'
 import { makeStandIns } from './stand-ins.js'
 
 const MIB = 1024 * 1024
-/** Records that are being repaired while nothing waits for them. Of further ones, only the buckets are marked. */
+/** The maximum number of record repairs without a waiter. For further damaged records, only the buckets are marked. */
 const OPEN_MAX = 4096
 /**
  * A step begins attempts for `REPAIR_RECORD_COUNT_MAX` records or this many bytes: 6,400 records or 50 MiB a second.
  */
 const STEP_EVERY_MS = 20
 const STEP_BYTES = MIB
-/** No attempt begins while this many bytes are asked for, or kept in answers. It is half of a stream's queue. */
+/**
+ * No attempt begins while this many bytes are requested, or buffered in responses. This is half of a stream's queue.
+ */
 const AWAITED_BYTES_MAX = 8 * MIB
-/** A node answers with about this many bytes in one reply, and four times as many in the time of a step. */
+/** A node sends about this many bytes in one reply, and four times as many per step interval. */
 const REPLY_BYTES = 2 * MIB
 /** The time between two attempts doubles from the first to the second value. A reader brings it back to the first. */
 const RETRY_MS = { min: 1000, max: 30_000 }
-/** If all have answered and one may soon have a good copy, the time begins with this many ms instead. */
+/** The initial retry delay in ms if all members have responded, and one may soon have a good copy. */
 const UNDECIDED_RETRY_MS = 50
 /** How long requests and replicas wait for a repair, and how long the readers of frozen states do, in ms. */
 const WAIT_MS = { present: 2000, frozen: 5000 }
-/** For this many ms after the members have answered, a lost record is not asked for again. */
+/** For this many ms after the members have responded, a lost record is not requested again. */
 const LOST_FRESH_MS = 5000
 /** For this many ms, a member in the middle of a split or merge keeps a record from counting as lost. */
 const UNCLEAR_MS = 10_000
 /** At most one message of a kind is logged in this many ms. A missing file has thousands of values. */
 const LOG_EVERY_MS = 10_000
 
-/** With `remains`, it reads a frozen state. Otherwise it reads the present record again, unless that is lost. */
+/**
+ * A reader that waits for a repair. With `remains`, it reads a frozen state. Otherwise it reads the current record
+ * again, unless that is lost.
+ */
 interface Waiter {
   readonly remains: Remains | undefined
   readonly done: (fetched: Fetched) => void
-  /** Set in the next step, because the time of a call between turns is not known. */
+  /** The deadline. Set in the next step, because the time of a call between turns is not known. */
   untilMs: number | undefined
 }
 
@@ -61,28 +66,28 @@ interface Job extends RecordName {
   waiters: Waiter[]
   /** Whether the replica has stopped at an entry that needs this record. */
   blocksReplay: boolean
-  /** As of the last look at the disk. Undefined if the present record needs no repair. */
+  /** The damage as of the last disk read. Undefined if the current record needs no repair. */
   damage: PresentDamage | undefined
   stage: 'asking' | 'needs-stand-in' | 'writing'
   readonly beganMs: number
   dueMs: number
   attempt: Attempt | undefined
   attemptCount: number
-  /** An answer that can be judged once this replica has caught up with its sender, by member. */
+  /** A response that can be evaluated once this replica has caught up with its sender, by member. */
   readonly ahead: Map<MemberId, RecordCopy>
 }
 
 interface Attempt {
   readonly id: number
   readonly atMs: number
-  /** Whether all members were asked whose answers count. The first attempt asks only one. */
+  /** Whether the attempt queries all members whose responses count. The first attempt queries only one. */
   readonly isComplete: boolean
   readonly silent: Set<MemberId>
-  /** Those that have answered, and may have or get a good copy. */
+  /** The members that have responded, and may have or get a good copy. */
   readonly undecided: Set<MemberId>
   /** A member's hole with the head that the record here lacks. */
   hole: Uint8Array | undefined
-  /** Whole records that could not be judged without a head. One may fit the head of `hole`. */
+  /** Intact records that could not be matched without a head. One may match the head of `hole`. */
   readonly unmatched: Uint8Array[]
 }
 
@@ -94,7 +99,7 @@ export class Repairs implements RecordRepairs {
   readonly overflowed = new Set<Bucket>()
   nextDeadlineMs = Infinity
   readonly #node: ClusterContext
-  /** By `recordText`, oldest first. */
+  /** The repairs in progress, by `recordText`, oldest first. */
   readonly #jobs = new Map<string, Job>()
   readonly #lost: LostRecords
   readonly #loggedMs = new Map<string, number>()
@@ -108,7 +113,7 @@ export class Repairs implements RecordRepairs {
     this.#node = node
     this.#lost = new LostRecords(node)
     this.#startedMs = node.turn.nowMs
-    this.#nextId = (node.boot.generation % 2 ** 20) * 2 ** 32 // so that no answer to an earlier process counts
+    this.#nextId = (node.boot.generation % 2 ** 20) * 2 ** 32 // Ids include the generation, so that responses to an earlier process are ignored.
   }
 
   get isBusy(): boolean {
@@ -117,7 +122,7 @@ export class Repairs implements RecordRepairs {
 
   found(bucket: Bucket, key: Uint8Array, reason: string, finder: Finder): void {
     const text = recordText(bucket, key)
-    this.#node.overlay.forgetSize(text) // see `#look`; another member may decide before this one has looked
+    this.#node.overlay.forgetSize(text) // as in `#look`; another member may finish its repair first
     if (this.#jobs.size < OPEN_MAX || this.#jobs.has(text)) this.#open({ bucket, key }, reason, finder)
     else this.overflowed.add(bucket)
   }
@@ -178,7 +183,7 @@ export class Repairs implements RecordRepairs {
 
   #wait(job: Job, remains: Remains | undefined, done: Waiter['done']): void {
     job.waiters.push({ remains, done, untilMs: undefined })
-    // A replica that has stopped since the last attempt judges the answers differently.
+    // A replica that has stopped since the last attempt evaluates the responses differently.
     if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.dueMs = 0
     job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + RETRY_MS.min)
     this.#wake()
@@ -249,7 +254,7 @@ export class Repairs implements RecordRepairs {
     for (const [peer, records] of requests) this.#node.outbox.kv(peer, { kind: 'records-request', id, records })
   }
 
-  /** Tries what this node has in memory and on its disk. @returns whether the members have to be asked */
+  /** Tries to repair the record from this node's memory and disk. @returns whether the members have to be queried */
   #tryHere(job: Job, nowMs: number): boolean {
     const node = this.#node
     const onDisk = readCopy(node, job)
@@ -272,7 +277,10 @@ export class Repairs implements RecordRepairs {
     return false
   }
 
-  /** Notes what the disk has now. A record that an applied write has replaced needs no repair. */
+  /**
+   * Updates the job from the record's current state on disk. A record that an applied write has replaced needs no
+   * repair.
+   */
   #look(job: Job, remains: Remains | undefined): void {
     const replica = holderOf(this.#node, job.bucket)
     if (remains === undefined || replica?.isRepairable !== true || this.#node.overlay.isWritten(job.bucket, job.key)) {
@@ -288,12 +296,12 @@ export class Repairs implements RecordRepairs {
     const sinceIndex = replica.serves
       ? ((isSame ? before.sinceIndex : undefined) ?? replica.group.appliedIndex)
       : undefined
-    // The answers so far were about something else.
+    // The damage has changed, so the responses so far no longer apply.
     if (!isSame || sinceIndex !== before.sinceIndex) job.attempt = undefined
     job.damage = { remains, replica, sliceVersion, sinceIndex }
   }
 
-  /** Looks again, without reading a large value. @returns the damage if it is still the same */
+  /** Checks the disk again, without reading a large value. @returns the damage if it is still the same */
   #confirmed(job: Job): PresentDamage | undefined {
     const before = job.damage
     if (before === undefined) return undefined
@@ -310,13 +318,13 @@ export class Repairs implements RecordRepairs {
     this.#wake()
   }
 
-  /** @returns the peers to ask */
+  /** @returns the peers to query */
   #attempt(job: Job, id: number, nowMs: number): PeerId[] {
     const { cluster, health, options } = this.#node
     const { voters = [], learners = [] } = holderOf(this.#node, job.bucket)?.group.configuration ?? {}
     const placed = cluster.map === undefined ? [] : partitionAt(cluster.map, job.bucket).replicas
-    // A dead member is waited for until the map gives it up. One that is leaving, or whose copy moves away, may be
-    // restarting. If this process has never heard of it, its absence counts from the start of the process.
+    // A dead member is waited for until the map no longer counts on it. One that is leaving, or whose replica moves
+    // away, may be restarting. If this process has never heard of it, its absence counts from the start of the process.
     const isAwaited = (member: MemberId): boolean =>
       health.isPresent(member) ||
       (cluster.map !== undefined &&
@@ -344,7 +352,7 @@ export class Repairs implements RecordRepairs {
     return asked.map((member) => cluster.peerOf(member) as PeerId)
   }
 
-  /** Handles a message of a peer. Only members get answers, and only theirs are believed. */
+  /** Handles a message of a peer. Only members get responses, and only theirs are believed. */
   step(from: PeerId, message: RepairMessage, nowMs: number): void {
     const member = this.#node.cluster.memberOf(from)
     if (member === undefined) return
@@ -357,14 +365,14 @@ export class Repairs implements RecordRepairs {
     }
   }
 
-  /** Records that are left out of the reply are asked for again. */
+  /** Records that are left out of the reply are requested again. */
   #answer(to: PeerId, { id, records }: RepairMessage & { readonly kind: 'records-request' }, nowMs: number): void {
     if (nowMs >= this.#answered.untilMs) this.#answered = { untilMs: nowMs + STEP_EVERY_MS, bytes: 0 }
     const bytesMax = Math.min(this.#answered.bytes + REPLY_BYTES, 4 * REPLY_BYTES)
     const copies: RecordCopy[] = []
     for (const name of records) {
       if (this.#answered.bytes >= bytesMax) break
-      // While a good copy is on its way to the disk, the disk would tell something wrong.
+      // While a good copy is being written, the disk still has the outdated record.
       const text = recordText(name.bucket, name.key)
       const answer =
         this.#jobs.get(text)?.stage === 'writing' ? undefined : answerFor(this.#node, name, this.#lost.holeOf(text))
@@ -374,7 +382,7 @@ export class Repairs implements RecordRepairs {
     if (copies.length > 0) this.#node.outbox.kv(to, { kind: 'records-reply', id, copies }, 'values')
   }
 
-  /** @param attempt undefined for a late answer, which may bring a good copy, but does not show that there is none */
+  /** @param attempt undefined for a late response, which may bring a good copy, but does not show that there is none */
   #judge(job: Job, member: MemberId, answer: RecordCopy, attempt: Attempt | undefined): void {
     if (job.stage !== 'asking' || this.#jobs.get(job.text) !== job) return
     const damage = this.#confirmed(job)
@@ -388,7 +396,7 @@ export class Repairs implements RecordRepairs {
     }
     if (meaning === 'same' && record !== undefined && isWhole(storageKey, record))
       return this.#write(job, Buffer.from(record))
-    // Copies, so that they do not keep the frame in memory.
+    // The bytes are copied, so that they do not keep the frame in memory.
     if (meaning === 'ahead' && !job.ahead.has(member)) {
       job.ahead.set(member, { ...answer, key: job.key, record: record && Buffer.from(record), older: undefined })
       this.#wake()
@@ -406,7 +414,7 @@ export class Repairs implements RecordRepairs {
     this.#conclude(job)
   }
 
-  /** Uses copies whose bytes fit. @returns whether nothing more has to be asked for */
+  /** Restores the record from a matching copy, if any. @returns whether no further request is needed */
   #take(job: Job, copies: ReadonlyArray<Uint8Array | undefined>): boolean {
     const storageKey = this.#storageKey(job)
     const present = job.damage && restored(storageKey, job.damage.remains, copies)
@@ -421,13 +429,13 @@ export class Repairs implements RecordRepairs {
     return true
   }
 
-  /** Decides once all that were asked have answered without a good copy. */
+  /** Concludes an attempt once all queried members have responded without a good copy. */
   #conclude(job: Job): void {
     const { attempt, damage } = job
     if (attempt === undefined || attempt.silent.size > 0) return
     if (!attempt.isComplete) return this.#hurry(job)
     if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
-    // No master can refill the only voter. With a hole it can apply a set or delete, like a node without members.
+    // No master can resync the only voter. With a hole it can apply a set or delete, like a node without members.
     const isHeadless = damage.remains.head === undefined && damage.remains.hole === undefined
     const needsHole =
       job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canBeRefilled(damage.replica.group)
@@ -458,7 +466,7 @@ export class Repairs implements RecordRepairs {
     }
   }
 
-  /** For one bucket at a time. */
+  /** Creates placeholders for lost records that have no head, one bucket at a time. */
   #makeStandIns(): void {
     if (this.#isMakingStandIns) return
     const waiting = [...this.#jobs.values()].filter(({ stage }) => stage === 'needs-stand-in')
@@ -502,7 +510,7 @@ export class Repairs implements RecordRepairs {
         this.#log('info', 'a damaged record was repaired', job)
       }
       const fetched: Fetched = isHole(record) ? { kind: 'lost', hole: record } : { kind: 'record', record }
-      // A write can replace a hole, so it tries again.
+      // A write can replace a hole, so waiting writes retry.
       this.#close(job, ({ remains }) => (remains?.id === id ? fetched : OVERWRITTEN))
     })
   }
@@ -521,7 +529,7 @@ export class Repairs implements RecordRepairs {
     )
   }
 
-  /** The damage is not that of one record, so the replica needs a refill. */
+  /** Aborts the repair: the damage is not limited to one record, so the replica needs a resync. */
   #giveUp(job: Job, reason: string): false {
     holderOf(this.#node, job.bucket)?.readFailed(reason)
     this.#close(job, () => ({ kind: 'unknown', reason }))
@@ -533,7 +541,7 @@ export class Repairs implements RecordRepairs {
     this.#tell(job, resultFor)
   }
 
-  /** Answers the waiters for which there is a result. They may call this class again. */
+  /** Calls back the waiters for which there is a result. They may call this class again. */
   #tell(job: Job, resultFor: (waiter: Waiter) => Fetched | undefined): void {
     const results = job.waiters.map((waiter) => ({ waiter, result: resultFor(waiter) }))
     job.waiters = results.flatMap(({ waiter, result }) => (result === undefined ? [waiter] : []))

@@ -1,4 +1,4 @@
-/** What takes the place of a lost record that has no head. Every replica comes to the same bytes. */
+/** Placeholders for lost records that have no head. Every replica computes the same bytes. */
 import { DecodeError, keyText, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { encodeHole, encodeValueRecord } from '../../core/disk-format/index.js'
@@ -8,13 +8,13 @@ import { withExpiry } from '../../../protocols/kv/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import { copyInMemory, headOf, readCopy } from './copies.js'
 
-/** Records of the order by expiry in one read. */
+/** The limits on one read of the expiry index. */
 const PAGE = { countMax: 2048, bytesMax: 256 * 1024 }
 
 /**
- * Makes a stand-in for each of these records of one bucket. The order by expiry still tells when a record expires, so
+ * Makes a placeholder for each of these records of one bucket. The expiry index still tells when a record expires, so
  * its hole is removed in time, and together with its entry there.
- * @param done gets them in the order of `keys`, in a later turn, or undefined if the order cannot be read
+ * @param done gets the placeholders in the order of `keys`, in a later turn, or undefined if the index cannot be read
  */
 export function makeStandIns(
   node: NodeContext,
@@ -48,7 +48,7 @@ function standIn(node: NodeContext, bucket: Bucket, key: Uint8Array, expiresAtMs
   const entry = orderEntryOf(key)
   if (entry === undefined)
     return encodeHole(storageKey, withExpiry({ revision, sizeBytes: 0, checksum: 0 }, expiresAtMs))
-  // An entry of the order holds only the size of another record, so it can be written anew.
+  // An entry of the expiry index holds only the size of another record, so it can be written anew.
   const name = { bucket, key: entry.record }
   const other = copyInMemory(node, name) ?? readCopy(node, name, true)
   const head =
@@ -62,7 +62,7 @@ function standIn(node: NodeContext, bucket: Bucket, key: Uint8Array, expiresAtMs
   return encodeValueRecord(storageKey, { value, revision })
 }
 
-/** Undefined for any other key, also a damaged one. */
+/** Parses a key of the expiry index. Undefined for any other key, including a damaged one. */
 function orderEntryOf(key: Uint8Array): (ParsedRecordKey & { readonly kind: 'expiry' }) | undefined {
   try {
     const parsed = isExpiryRecord(key) ? parseRecordKey(key) : undefined

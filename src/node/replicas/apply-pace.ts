@@ -11,13 +11,13 @@ import type { ScheduledReplica } from './replica-schedule.js'
  */
 const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
 /**
- * Even then, a slave goes on until it has written this much itself. So one partition's backlog does not hold up the
- * others.
+ * Even at the node's limit, a slave continues until it has written this much itself. So one partition's backlog does
+ * not hold up the others.
  */
 const OWN_BYTES_MIN = 256 * 1024
 /** So many entries are applied between two checks, or one once the node has reached its limit. */
 const STEP_ENTRIES = 4
-/** A smaller state has little that could be written again. */
+/** Smaller states are not throttled, because they have little to rewrite. */
 const PACED_STATE_BYTES_MIN = 256 * 1024
 /** Entries that wait take memory too. The replicas that wait have at most this many bytes of log in memory together. */
 const WAITING_LOG_BYTES_MAX = 64 * 1024 * 1024
@@ -30,14 +30,14 @@ interface PacedReplica extends ScheduledReplica {
 /**
  * Keeps slaves from applying entries faster than the disk stores their results. An entry of a few bytes that changes an
  * expiry writes the whole value again. A master limits that when it proposes (`WriteAdmission`), but a slave that was
- * away gets thousands of such entries in one message.
+ * offline gets thousands of such entries in one message.
  */
 export class ApplyPace {
   readonly #commit: GroupCommit
   readonly #overlay: ValueOverlay
   readonly #replicas: { touched(replica: ScheduledReplica): void }
   readonly #waiting = new Set<PacedReplica>()
-  /** Since the last pause: by all slaves, and by each. */
+  /** Bytes rewritten since the last pause: by all slaves, and by each. */
   #rewrittenBytes = 0
   #ownBytes = new WeakMap<PacedReplica, number>()
 

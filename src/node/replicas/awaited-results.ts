@@ -9,8 +9,8 @@ const LATE = failed('mastership_lost', 'the deadline passed before a quorum had 
 
 /**
  * Write requests whose commands are in one partition's log, and which are waiting for their results. At most one
- * request waits for each command. A write stays here until it is settled (answered). This happens when its result
- * arrives, the same command is sent again, its deadline passes, or this replica stops being the partition's master.
+ * request waits for each command. A write stays here until it is settled. This happens when its result arrives, the
+ * same command is sent again, its deadline passes, or this replica stops being the partition's master.
  */
 export class AwaitedResults {
   /**

@@ -20,7 +20,10 @@ import type { KvMachine } from './kv-machine.js'
 
 const UNFINISHED_PREFIX = 'gokeydb:unfinished:'
 
-/** A key of this bucket. It depends on the slot, so that the parts of two imports never mix. */
+/**
+ * The temporary key, in this bucket, of a partly imported collection. It depends on the idempotency slot, so that the
+ * parts of two imports never mix.
+ */
 function unfinishedName({ bucket, database }: Program, { slot }: Block, key: Uint8Array): ByteString {
   const both = Buffer.concat([slot, key])
   const stem = `${UNFINISHED_PREFIX}${crc32(both).toString(36)}-${textHash(keyText(both)).toString(36)}-`
@@ -37,7 +40,7 @@ const rejectionResult = ({ keyIndex, isTooLarge, reason }: BlockRejection, revis
 })
 
 /**
- * Writes a program's block, unless its slot or its deadline forbids that.
+ * Writes a program's block, unless its idempotency slot or its deadline forbids that.
  * @param revision the partition's newest
  * @throws as `runProgram` does
  */
@@ -58,7 +61,8 @@ export function runBlock(
   if (state.freeSpace !== 'ample') return { output: 'disk-full' }
   const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
   const { hasAdded, hasRemoved } = keys.stepCost
-  // The slot keeps a rejection too. Otherwise a late duplicate could succeed while the client resends the elements.
+  // The idempotency slot records a rejection too. Otherwise a late duplicate could succeed while the client resends the
+  // elements.
   const result: StoreResult =
     'reason' in done
       ? rejectionResult(done, revision)

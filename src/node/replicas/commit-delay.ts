@@ -28,10 +28,10 @@ const FLUSH_WAIT_MS_MAX = 100
  *
  * A batch of writes costs all replicas a few wake-ups, frames and fsyncs, whether it holds one write or hundreds. This
  * fixed cost is 1.6 ms of processor time (measured), the same as the cost of adding twenty or more writes to a batch.
- * Clients that are answered together tend to send their next writes together. So if there are many concurrent writes,
- * the next batch begins when the previous one is committed and most of its clients have written again. The first write
- * of a batch is delayed by at most `delayMsMax`, or until the disk flush in progress ends, if that is later. Postgres
- * does something similar with `commit_delay` and `commit_siblings`.
+ * Clients that get their responses together tend to send their next writes together. So if there are many concurrent
+ * writes, the next batch begins when the previous one is committed and most of its clients have written again. The
+ * first write of a batch is delayed by at most `delayMsMax`, or until the disk flush in progress ends, if that is
+ * later. Postgres does something similar with `commit_delay` and `commit_siblings`.
  */
 export class CommitDelay {
   readonly #delayMsMax: number
@@ -49,7 +49,7 @@ export class CommitDelay {
   #expected: number | undefined = 0
   /** The time at which the first of the waiting writes arrived, or Infinity if no write is waiting. */
   #sinceMs = Infinity
-  /** Whether the waiting writes are delayed so that more can join them. */
+  /** Whether the waiting writes are delayed so that more can be batched with them. */
   #isDelaying = false
   /**
    * The time at which the waiting writes stop waiting for the flush in progress, or Infinity if they are not waiting
@@ -74,7 +74,7 @@ export class CommitDelay {
   }
 
   /**
-   * Whether the waiting writes should go on waiting. Must be called in every turn of the node's main loop, even if no
+   * Whether the waiting writes should keep waiting. Must be called in every turn of the node's main loop, even if no
    * write is waiting, so that it notices immediately when a batch is committed.
    * @param writeCount the number of waiting writes
    * @param flushingSinceMs the time at which the flush in progress began, or Infinity if there is none. Writes wait for

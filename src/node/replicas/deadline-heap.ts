@@ -11,9 +11,9 @@ interface Entry<Item> {
 }
 
 /**
- * The deadlines of many items. The cost of a turn (one pass of the main loop) depends on the number of items that are
- * due, not on the total number of items. If an item's deadline is postponed, its heap entry stays as it is until the
- * earlier deadline is reached. So deadlines can be postponed often at no cost.
+ * The deadlines of many items. The cost of a turn depends on the number of items that are due, not on the total number
+ * of items. If an item's deadline is postponed, its heap entry stays as it is until the earlier deadline is reached. So
+ * deadlines can be postponed often at no cost.
  */
 export class DeadlineHeap<Item extends Due> {
   readonly #heap = new BinaryHeap<Entry<Item>>((one, other) => one.atMs < other.atMs)

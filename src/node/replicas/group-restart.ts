@@ -19,7 +19,7 @@ import { emptyPartition } from '../persistence/boot.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import type { AppliedPosition } from './machine.js'
 
-/** What is needed to start a Raft group again after all copies of its log were lost. */
+/** What is needed to start a Raft group again after all replicas of its log were lost. */
 export interface GroupRestart {
   /** This member, which becomes the group's only voter. */
   readonly self: MemberId
@@ -33,7 +33,7 @@ export interface GroupRestart {
 }
 
 /**
- * Writes the initial disk records of a partition that has lost all its copies.
+ * Writes the initial disk records of a partition that has lost all its replicas.
  * @param state the keys with which the partition starts again. If this node still has replicas of other partitions that
  * owned these keys before a split or merge, the keys are taken from those replicas. Otherwise the state is empty
  * @returns the replica's boot state
@@ -91,7 +91,7 @@ function restarted(
   }
 }
 
-/** Joins the pieces into one state with exactly these buckets. Buckets that none of the pieces covers are empty. */
+/** Merges partial states into one state with exactly these buckets. Buckets that no part covers are empty. */
 export function joined(range: BucketRange, pieces: readonly KvState[]): KvState {
   const [head] = pieces
   const start = head?.slice.range.first ?? range.last + 1

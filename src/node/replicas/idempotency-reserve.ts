@@ -6,20 +6,26 @@ import { fitsReserve, limitWithin } from '../../ports/index.js'
 import type { Holder } from '../../ports/index.js'
 
 const LIMIT_BYTES = limitWithin(IDEMPOTENCY_BYTES_MAX)
-/** At most what the record of an idempotency key takes without results, and each result without its value. */
+/** Upper bounds, in bytes, for an idempotency record without results, and for each result without its value. */
 const RECORD_BYTES = 400
 const RESULT_BYTES = 24
 
-/** How a master knows a client, whichever node it has asked. The lowest bit says whether it is an administrator. */
+/**
+ * The number that identifies a client at a master, whichever node the client uses. The lowest bit says whether it is an
+ * administrator.
+ */
 export const clientNumberOf = ({ name, isAdmin }: Holder): number => 2 * crc32(Buffer.from(name)) + (isAdmin ? 1 : 0)
 
 /**
  * Keeps the last part of a partition's budget for idempotency keys for clients that hold little of it, like a `Budget`.
- * Records do not say whose they are, so the master counts what it has let each client put into that part. A new master
- * begins at 0.
+ * Records do not say which client they belong to, so the master counts what it has let each client put into that part.
+ * A new master begins at 0.
  */
 export class IdempotencyReserve {
-  /** By client, in the present period of `IDEMPOTENCY_MS` and in the one before. No older record is left. */
+  /**
+   * Reserve bytes used by each client, in the current period of `IDEMPOTENCY_MS` and in the one before. No older record
+   * is left.
+   */
   #taken = new Map<number, number>()
   #takenBefore = new Map<number, number>()
   #periodEndsMs = -Infinity

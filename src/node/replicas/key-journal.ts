@@ -4,7 +4,7 @@ import type { AppliedBlock, KvWrite, OverlayObserver } from '../../core/kv/index
 import type { Journal } from '../../core/programs/index.js'
 import type { ByteString } from '../../../protocols/kv/index.js'
 
-/** Beyond this, the older half is dropped. That leaves some 40,000 writes, or seconds of full load. */
+/** Beyond this size, the journal's older half is dropped. That leaves some 40,000 writes, or seconds of full load. */
 const SIZE_BYTES_MAX = 8 * 1024 * 1024
 const ENTRY_OVERHEAD_BYTES = 72
 
@@ -55,7 +55,7 @@ export class KeyJournal implements Journal, OverlayObserver {
     if (this.#tracked.size > 0) block.forEachWrite((write) => this.written(write))
   }
 
-  /** Skips a position, so that a mark at the very end is invalid too. */
+  /** Invalidates all marks. Skips a position, so that a mark at the very end is invalid too. */
   forget(): void {
     this.#drop(this.#entries.length + 1)
   }

@@ -2,9 +2,9 @@ import { failed } from './pending-request.js'
 import type { PendingRead, QueueServices } from './pending-request.js'
 
 /**
- * Linearizable reads that have met a key which has ended by the clock, but not yet by the log. Answering "missing"
+ * Holds linearizable reads that found a key which has expired by the clock, but not yet by the log. Returning "missing"
  * would be wrong: after a failover to a master with a slower clock, the key would be back. So the master logs its time
- * first, once for all waiting reads, and then they are read again.
+ * first, once for all waiting reads, and then the reads are retried.
  */
 export class LateReads {
   readonly #services: QueueServices
@@ -23,7 +23,8 @@ export class LateReads {
   }
 
   /**
-   * An entry that is under way may have an earlier time than a new read needs, so that read waits for the next entry.
+   * Logs the master's time. An entry in flight may have an earlier time than a new read needs, so that read waits for
+   * the next entry.
    */
   #log(): void {
     const reads = this.#waiting

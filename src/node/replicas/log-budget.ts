@@ -5,8 +5,7 @@ type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logMemoryBytes' | 'logByte
 
 /**
  * All logs together may exceed their space (`logRetainBytes`) by this fraction. The extra space only keeps entries for
- * slaves that lag but still answer the master. Clients' writes are slowed down in the
- * meantime.
+ * slaves that lag but still respond to the master. Clients' writes are slowed down in the meantime.
  */
 export const OVERDRAFT_SHARE = 0.5
 
@@ -59,7 +58,7 @@ export class LogBudget {
     return Math.min(this.#tuning.logBytesMax, this.allUnstoredBytesMax / 2)
   }
 
-  /** The same for all replicas together: the half of the space that `spareBytes` leaves. */
+  /** `unstoredBytesMax` for all replicas together: the half of the space that `spareBytes` leaves. */
   get allUnstoredBytesMax(): number {
     return Math.max(this.#tuning.logBytesMin, this.#sharedBytes / 2)
   }

@@ -6,9 +6,9 @@ import type { LogIndex, MemberId } from '../../base/index.js'
  */
 const STALL_MS = 2000
 /**
- * Partitions take turns on the link to a slave. So a partition's writes keep waiting even if its slave makes no
- * progress, as long as that slave makes progress in other partitions. They stop waiting once their own partition has
- * made no progress for this many ms.
+ * Partitions share the link to a slave. So a partition's writes keep waiting even if its slave makes no progress, as
+ * long as that slave makes progress in other partitions. They stop waiting once their own partition has made no
+ * progress for this many ms.
  */
 const TURN_MS_MAX = 30_000
 /**
@@ -91,7 +91,7 @@ export class LogPace {
     this.#heldMs = Infinity
   }
 
-  /** To be called when the log no longer has to keep extra entries for any slave that answers the master. */
+  /** To be called when the log no longer has to keep extra entries for any slave that responds to the master. */
   lagEnded(): void {
     this.#progress = undefined
   }

@@ -23,7 +23,7 @@ export class LogRetention {
   readonly #records: LogRecords
   readonly #pace: LogPace
   /**
-   * The size limit of the entries that slaves still need. Undefined if those that answer need no more than the log
+   * The size limit of the entries that slaves still need. Undefined if responsive slaves need no more than the log
    * keeps anyway.
    */
   #neededBytesMax: number | undefined
@@ -100,8 +100,8 @@ export class LogRetention {
       const isAnswering = group.isNeededByAnswering(upTo)
       const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
       const bytesMax = Math.max(this.#records.bytes + this.#budget.remainingBytes, keptBytes)
-      // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a slave
-      // that answers gets one more share, or as much as the overdraft of all logs allows.
+      // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a
+      // responsive slave gets one more share, or as much as the overdraft of all logs allows.
       const fits =
         this.#records.bytesAfter(neededIndex) <
         (isAnswering ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)

@@ -14,8 +14,8 @@ export interface AppliedPosition {
 
 /**
  * The state machine of a partition. It holds the keys of an ordinary partition, or the cluster map of the system
- * partition. Applied changes can wait in memory for several turns (passes of the main loop). They are then stored all
- * at once, together with the applied position. Until then, only the log has them on disk.
+ * partition. Applied changes can wait in memory for several turns. They are then stored all at once, together with the
+ * applied position. Until then, only the log has them on disk.
  */
 export interface Machine {
   readonly partition: PartitionId
@@ -41,21 +41,21 @@ export interface Machine {
   readonly dirtyBytes: number
   /**
    * Applies one committed entry. Every replica must come to the same result.
-   * @returns false if the entry cannot be carried out on this node, usually because the node lacks the data. The
-   * replica then has to get a snapshot instead
+   * @returns false if the entry cannot be executed on this node, usually because the node lacks the data. The replica
+   * then has to get a snapshot instead
    * @throws {UndecodableEntry} before anything is changed
    */
   apply(entry: LogEntry): boolean
   /** Whether changes that are applied but not stored have to be stored in this turn, by `store`. */
   isStoreUrgent(): boolean
   /**
-   * Like `store`, but the changes go into a disk batch only when the caller commits the result. It has to do that, or
-   * call `discard`, before the next `freeze` or `store`. Not allowed while `isStoreUrgent`.
+   * Like `store`, but the changes go into a disk batch only when the caller commits the result. The caller has to do
+   * that, or call `discard`, before the next `freeze` or `store`. Not allowed while `isStoreUrgent`.
    */
   freeze?(applied: AppliedPosition): WriteBack
   /** Puts all changes since the last call into the next disk batch, with the log position that they reached. */
   store(applied: AppliedPosition): void
-  /** Drops all changes that are not stored, frozen ones too, because the state is given up, replaced or read again. */
+  /** Drops all changes that are not stored, frozen ones too, because the state is abandoned, replaced or read again. */
   discard(): void
   /**
    * To be called after `discard`: returns to the state that was stored last.

@@ -15,8 +15,8 @@ const slowMs = ({ loggedMs, atMs }: Anchor, nowMs: number): number => loggedMs +
 
 /**
  * The time that a partition's master logs. Normally that is the node's estimate. If the log is ahead of the estimate,
- * because clocks were set back, the time goes on at half speed until the estimate has caught up. If it stood still
- * instead, no lock would end for as long as the clocks were wrong.
+ * because clocks were set back, the time continues at half speed until the estimate has caught up. If it stood still
+ * instead, no lock would expire for as long as the clocks were wrong.
  */
 export class PartitionClock {
   readonly #estimate: TimeEstimate
@@ -33,22 +33,22 @@ export class PartitionClock {
   }
 
   /**
-   * Only the master may go at half speed. A clock that had begun before the next master's would be ahead of it, and end
-   * its keys early.
+   * Only the master may go at half speed. A clock that had begun before the next master's would be ahead of it, and
+   * expire its keys early.
    */
   mastershipLost(): void {
     this.#anchor = undefined
   }
 
   /**
-   * The time at a slave, in ms since 1970: the estimate, or the logged time if that is ahead or there is no estimate.
+   * The time at a slave, as Unix time in ms: the estimate, or the logged time if that is ahead or there is no estimate.
    */
   slaveTimeMs(loggedMs: number, nowMs: number): number {
     return this.#estimate.isKnown ? Math.max(loggedMs, this.#estimate.timeMs(nowMs)) : loggedMs
   }
 
   /**
-   * The time at the master, in ms since 1970, or undefined while the node has no estimate that can be relied on.
+   * The time at the master, as Unix time in ms, or undefined while the node has no estimate that can be relied on.
    * @param loggedMs the partition's logged time
    * @param nowMs the monotonic time
    */

@@ -12,7 +12,7 @@ import { UnreadableRecord } from './stored-values.js'
 /** Each process of a node has its own range of so many ids, for its requests and its blocked commands. */
 export const IDS_PER_GENERATION = 2 ** 32
 
-/** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
+/** A replica's result for a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =
   | { readonly kind: 'result'; readonly result: CommandResult }
   | {
@@ -35,7 +35,7 @@ export type RequestResult =
 
 /**
  * A client's write, to be run by the partition's master. The client can be on any node. `settle` is called exactly
- * once, with the answer.
+ * once, with the result.
  */
 export interface PendingWrite {
   /** The hash bucket of the key. */
@@ -52,9 +52,9 @@ export interface PendingWrite {
   readonly operation: LoggedWrite
   /** See `Command.beganMs`. */
   readonly beganMs?: number | undefined
-  /** The epoch of the map by which `peer` has judged the client's rights. */
+  /** The epoch of the map by which `peer` has checked the client's permissions. */
   readonly epoch: number
-  /** Who has asked (`clientNumberOf`). Only for a write with an idempotency key. */
+  /** The client's number (`clientNumberOf`). Only for a write with an idempotency key. */
   readonly client?: number | undefined
   /** Whether `peer` has routed the write in a batch (`RoutingBatcher`). */
   readonly isBatched?: boolean | undefined
@@ -69,7 +69,7 @@ export interface ReadableReplica {
   countRead(bytes: number): void
 }
 
-/** One read at a replica. `settle` is called exactly once, with the answer. */
+/** One read at a replica. `settle` is called exactly once, with the result. */
 export interface PendingRead {
   readonly bucket: Bucket
   /** The key of a plain get. Not used if there is a `query`. */
@@ -106,9 +106,9 @@ export function notMaster(master: MemberId | undefined): RequestResult {
 export const MOVED = 'the key has moved to another partition, or is about to move'
 
 /**
- * Handles a request whose key cannot be read from the disk. It waits for the repair of a single record. After any other
- * failure the replica needs a refill.
- * @param again judges the request anew, in a later turn
+ * Handles a request whose key cannot be read from the disk. The request waits for the repair of a single record. After
+ * any other failure the replica needs a resync.
+ * @param again retries the request, in a later turn
  * @throws `error` itself, unless it comes from the disk or from a damaged record
  */
 export function awaitRepair(
@@ -138,7 +138,7 @@ function readableRecordKey(record: Uint8Array): string {
   return parsed.kind === 'value' ? readableKey(parsed.key) : "this request's idempotency key"
 }
 
-/** How a read is answered. A local one may be stale by `ageMsMax`, in ms. */
+/** The consistency with which a read is served. A local read may be stale by `ageMsMax`, in ms. */
 export interface ReadMoment {
   readonly isLocal: boolean
   readonly ageMsMax: number
@@ -150,14 +150,14 @@ export interface ReadMoment {
 export interface QueueServices {
   readonly time: TimeEstimate
   readonly programHost: Host
-  /** That of this node's map. */
+  /** The cluster version in this node's map. */
   readonly clusterVersion: number
   /** The monotonic time of this turn. */
   readonly nowMs: number
   /** The epoch of the last revocation in this node's map, or 0. */
   readonly revokedEpoch: number
   /**
-   * Has a master log its time. `done` gets undefined once the entry is committed, or else the reason why it was not.
+   * Makes a master log its time. `done` gets undefined once the entry is committed, or else the reason why it was not.
    */
   logTime(bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void
   /** See `Queries.answer`. */

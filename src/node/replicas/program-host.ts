@@ -4,7 +4,7 @@ import { ProgramCounts } from '../../core/programs/index.js'
 import type { Host } from '../../core/programs/index.js'
 import { isMissingInput } from './wave.js'
 
-/** What this node gives to the programs that it runs. */
+/** Creates the host services for the programs that this node runs. */
 export function newProgramHost(
   seed: string,
   parts: Pick<Required<Host>, 'scripts' | 'journal' | 'countReceivers'>,
@@ -17,7 +17,7 @@ export function newProgramHost(
     counts: new ProgramCounts(),
     onDefect(error) {
       if (isMissingInput(error)) throw error
-      // Ever more rarely, because a client can repeat its command.
+      // Log only at powers of two, because a client can repeat its command.
       if (Number.isInteger(Math.log2(++count)))
         log.error('a Redis command has met a bug, and was undone; please report this', {
           error: (error instanceof Error ? error.stack : undefined) ?? String(error),

@@ -1,6 +1,6 @@
 /** In one turn, masters begin no further program after this much work, which takes about as many µs. */
 const TURN_WORK_MAX = 30_000
-/** A turn with more work than this is followed by a rest of the same length. */
+/** A turn with more work than this is followed by a pause of the same length. */
 const LONG_WORK = 60_000
 
 /** Shares this node's event loop between the programs of all its partitions and everything else, such as heartbeats. */

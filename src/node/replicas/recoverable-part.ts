@@ -1,4 +1,4 @@
-/** What a recovery can apply of a log whose writes need lost values (`KvMachine.leavesOut`). */
+/** Determines which parts of logged writes a recovery can apply when they need lost values (`KvMachine.leavesOut`). */
 import { toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
 import { placeOf, treeRecordKey, writeBucket } from '../../core/kv/index.js'
@@ -9,7 +9,7 @@ import type { Effects, LoggedWrite, Patch } from '../../../protocols/kv/index.js
 import { UnreadableRecord } from './stored-values.js'
 import { repeatableOf } from './write-needs.js'
 
-/** `KvMachine` implements it. */
+/** A state machine, as a recovery uses it. `KvMachine` implements it. */
 export interface RecoveringMachine {
   readonly counts: Counts
   readonly revision: Revision
@@ -20,15 +20,16 @@ export interface RecoveringMachine {
 }
 
 /**
- * @param leftOut the buckets in which a whole write was left out. This adds to them
- * @returns undefined if the write is left out
+ * Returns the part of a write that can be applied.
+ * @param leftOut the buckets in which an entire write was skipped. This function adds to the set
+ * @returns undefined if the write is skipped
  */
 export function recoverablePart(
   write: LoggedWrite,
   machine: RecoveringMachine,
   leftOut: Set<Bucket>
 ): LoggedWrite | undefined {
-  // These effects were made for a state that this bucket will never have, so they would make up bytes.
+  // These effects were made for a state that this bucket will never have, so applying them would fabricate data.
   if (write.op === 'effects')
     return leftOut.has(write.effects.bucket) ? undefined : { ...write, effects: applicable(write.effects, machine) }
   const bucket = writeBucket(write, bucketOf)
@@ -45,8 +46,8 @@ export function recoverablePart(
 }
 
 /**
- * Later programs build on this one. So only its patches of lost records are left out: those stay lost, as if they had
- * been damaged after it.
+ * Removes only the patches of lost records from a program's effects, because later programs depend on the rest. These
+ * records stay lost, as if they had been damaged after the program.
  */
 function applicable(effects: Effects, machine: RecoveringMachine): Effects {
   const { bucket, database } = effects
@@ -67,7 +68,7 @@ function applicable(effects: Effects, machine: RecoveringMachine): Effects {
     if (!written.has(text) && fits(record, patch)) written.add(text)
     return written.has(text)
   })
-  // Without a write that was left out, others may have succeeded that had failed.
+  // After a skipped write, other writes that originally failed may have succeeded and used up revisions.
   const revision = toRevision(Math.max(effects.result.revision, machine.revision + countRevisions(keys)))
   return {
     ...effects,

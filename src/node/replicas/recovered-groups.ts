@@ -15,16 +15,16 @@ import type { SplitAndMergeParts } from './split-and-merge.js'
  * other partitions. Those can still hold its buckets if they predate a split or merge. If no replica has the buckets,
  * the partition starts without keys.
  *
- * Each recovery is carried out only once: it raises the group's term to at least `GroupRecovery.term`, and that term
- * marks it as done. If a partition cannot continue yet, it is tried again after a replica's data has been deleted, or
- * after a split has created a replica (`ReplicaSet.start`).
+ * Each recovery is executed only once: it raises the group's term to at least `GroupRecovery.term`, and that term marks
+ * it as done. If a partition cannot continue yet, it is tried again after a replica's data has been deleted, or after a
+ * split has created a replica (`ReplicaSet.start`).
  */
 export class RecoveredGroups {
   readonly #parts: SplitAndMergeParts
   #self: MemberId | undefined
   /**
-   * Replicas that missed a split and will never receive its log entry. This node has refused to replace them with
-   * snapshots, because they may hold the last copy of the keys of the partition that was split off.
+   * Replicas that missed a split and will never receive its log entry. This node has rejected snapshots that would
+   * replace them, because they may hold the last copy of the keys of the partition that was split off.
    */
   readonly #outdated = new Set<Replica>()
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
@@ -36,7 +36,7 @@ export class RecoveredGroups {
     this.#parts = parts
   }
 
-  /** Carries out the recoveries that the cluster map assigns to this member, as far as they are possible now. */
+  /** Executes the recoveries that the cluster map assigns to this member, as far as they are possible now. */
   recover(map: ClusterMap, self: MemberId, nowMs: number): void {
     this.#self = self
     for (const replica of this.#outdated)
@@ -58,7 +58,7 @@ export class RecoveredGroups {
     // higher buckets must take theirs first.
     for (const placed of pending.reverse())
       if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
-    // The copies that gave up buckets match no state that their groups ever had. So they are deleted, and this node
+    // The replicas that gave up buckets match no state that their groups ever had. So they are deleted, and this node
     // gets snapshots instead.
     for (const giver of this.#givers)
       if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
@@ -66,7 +66,10 @@ export class RecoveredGroups {
     this.#endLeavingOut(({ isReadable }) => isReadable)
   }
 
-  /** Opens a copy whose log or vote is damaged, without the entries that cannot be read. @returns whether it did */
+  /**
+   * Opens a replica whose log or vote is damaged, without the entries that cannot be read. @returns whether the replica
+   * was opened
+   */
   #salvage(replica: Replica | undefined): boolean {
     const salvage = replica?.damagedBoot?.salvage
     if (replica === undefined || salvage === undefined) return false
@@ -82,8 +85,8 @@ export class RecoveredGroups {
   }
 
   /**
-   * Lets a copy get past the logged transactions that need a lost value. It stops at such a transaction until the value
-   * is known to be lost, and then applies its log again. So this has to last beyond the present turn.
+   * Lets a replica get past the logged transactions that need a lost value. It stops at such a transaction until the
+   * value is known to be lost, and then applies its log again. So this has to last beyond the current turn.
    */
   #leaveOutLost(replica: Replica): void {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
@@ -129,7 +132,7 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether this node still has to carry out the recovery of a partition. Normally, the term of the partition's replica
+   * Whether this node still has to execute the recovery of a partition. Normally, the term of the partition's replica
    * shows this. But a merge into the left neighbour deletes that replica. So the result is false once such a merge is
    * decided (`sealedAt`): the recovery was completed before the merge began.
    */
@@ -164,8 +167,8 @@ export class RecoveredGroups {
   }
 
   /**
-   * Returns the reason to refuse a snapshot with these buckets, or undefined if there is none. A snapshot is refused if
-   * the replica has buckets that the snapshot lacks, and might hold the last copy of their keys.
+   * Returns the reason to reject a snapshot with these buckets, or undefined if there is none. A snapshot is rejected
+   * if the replica has buckets that the snapshot lacks, and might hold the last copy of their keys.
    */
   bucketConflict(replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)
@@ -206,7 +209,7 @@ export class RecoveredGroups {
       return
     }
     const sources = this.#sources(map, id, range)
-    // Its data is being deleted, or a split is just creating it.
+    // The partition's data is being deleted, or a split is just creating it.
     if (sources === undefined || (replica === undefined && buckets.at(range.first) === id)) return
     const pieces = sources.map((source) => this.#take(source, range))
     if (replica !== undefined) {

@@ -1,6 +1,6 @@
 /** Events of a replica that concern the requests waiting for it. `RequestQueue` implements this interface. */
 export interface ReplicaListener {
-  /** The reads that were requested with `id` may now be answered from the applied state. */
+  /** The reads that were requested with `id` may now be served from the applied state. */
   readReady(id: number): void
   /** The reads that were requested with `id` were not confirmed, and have to be requested again. */
   readRefused(id: number): void

@@ -21,9 +21,8 @@ export interface ScheduledReplica {
 }
 
 /**
- * Finds the replicas that have something to do in a turn (one pass of the node's main loop): those that were given an
- * input, those whose deadline has passed, and those that another node's heartbeats wake. All other replicas cost
- * nothing, however many there are.
+ * Finds the replicas that have something to do in a turn: those that were given an input, those whose deadline has
+ * passed, and those that another node's heartbeats wake. All other replicas cost nothing, however many there are.
  */
 export class ReplicaSchedule {
   readonly liveness: NodeLiveness

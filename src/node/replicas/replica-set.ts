@@ -64,8 +64,8 @@ export interface ReplicaSetOptions {
 /** What a new `Replica` has to know about its group, besides the records on disk. */
 interface GroupStart {
   /**
-   * The preferred master. Leadership is handed back to this voter once the voter has kept up with the log
-   * for long enough.
+   * The preferred master. Leadership is transferred back to this voter once the voter has kept up with the log for long
+   * enough.
    */
   readonly preferred: MemberId | undefined
   /** The group's first voters, used if no Raft configuration of the group is stored on disk. */
@@ -183,7 +183,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
 
   /**
    * The queue of the local replica that has this hash bucket. Undefined if there is no such replica, or if it is only
-   * an outdated copy.
+   * an outdated replica.
    */
   queueAt(bucket: Bucket): RequestQueue | undefined {
     const owner = this.#owners.at(bucket)
@@ -239,13 +239,13 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     // The request will be repeated; if the snapshot is complete by then, the recovery uses it.
     if (found?.isReceiving === true) return
     this.#mapRestartTerm = term
-    // Once it is deleted, `replicasMayStart` triggers `#startSystem`.
+    // Once the replica is deleted, `replicasMayStart` triggers `#startSystem`.
     if (found !== undefined) this.retire(found, found.group.lastIndex)
     if (this.map !== undefined && this.#self !== undefined) this.#startSystem(this.map, this.#self, nowMs)
   }
 
   /**
-   * Called when a candidate asks for this member's vote in a partition that has no replica here. The partition may have
+   * Called when a candidate requests this member's vote in a partition that has no replica here. The partition may have
    * been split off while this node was unreachable, with this member as a voter. If this node's replica of the parent
    * partition was retired before it applied the split, the new replica was never created. It is created now, even if
    * the map places it elsewhere, because the group may need the vote. If an earlier replica here was removed by the
@@ -288,13 +288,13 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * Returns the boot state of a replica that is new on this node. The replica begins empty, as its group once did, if
    * the cluster has never had a split and nothing was ever merged into this partition. Otherwise it waits for a
    * snapshot: the group may have begun with keys from a split, or its log may contain splits and merges that must not
-   * be carried out again.
+   * be executed again.
    */
   #newcomer(map: ClusterMap, { id, range }: MapPartition): KeysBoot {
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
     if (map.partitionIdMax < map.foundingPartitionCount && foundingRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
-    // A damaged replica may have had more buckets than it knows.
+    // A damaged replica may have had more buckets than its records show.
     const remains = this.#replicas.some(({ isDamaged }) => isDamaged) && { hasRemains: true as const }
     this.#node.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range, ...remains }))
     return { ...boot, ...remains, group: { ...boot.group, installing: true } }
@@ -351,7 +351,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       const { partition, machine, failure } = replica
       if (machine.slice === undefined || !isMergedAway(map, partition) || (failure !== undefined && !replica.isDamaged))
         continue
-      // It may have the last copy of acknowledged writes: the operator has to decide.
+      // The replica may have the last copy of acknowledged writes: the operator has to decide.
       if (replica.group.isContradicted) continue
       // The absorbing replica needs this state to apply the merge. If it is waiting for a snapshot instead, the
       // snapshot will replace this state too.
@@ -436,7 +436,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * If a snapshot with these buckets would destroy keys that are still needed, returns the reason to refuse it.
+   * If a snapshot with these buckets would destroy keys that are still needed, returns the reason to reject it.
    * Otherwise returns undefined.
    */
   bucketConflict(replica: Replica, range: BucketRange): string | undefined {
@@ -634,14 +634,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     for (const replica of this.#replicas) replica.memberConnected(member, nowMs)
   }
 
-  /** Hands every mastership to a slave that has caught up. */
+  /** Transfers the leadership of every partition that this node leads to a slave that has caught up. */
   handOver(nowMs: number): void {
     for (const replica of this.#replicas) replica.transfer(undefined, nowMs)
   }
 
   /**
    * Tells all replicas whether this node is fast enough to be a master. 'unfit' is passed on even if unchanged, so that
-   * masters retry handovers.
+   * masters retry leadership transfers.
    */
   setFitness(fitness: Fitness, nowMs: number): void {
     if (fitness === this.#fitness && fitness !== 'unfit') return
@@ -677,8 +677,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Counts of work in progress: waiting requests, request queues that the main loop handles on each pass, and waiting
-   * read indexes.
+   * Counts of work in progress: waiting requests, request queues that are handled in every turn, and waiting read
+   * indexes.
    */
   get underWay(): Readonly<Record<string, number>> {
     let reads = 0
@@ -703,6 +703,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 }
 
-/** The buckets that a partition had when the cluster was founded, or undefined if the partition was created later. */
+/**
+ * The buckets that a partition had when the cluster was bootstrapped, or undefined if the partition was created later.
+ */
 const foundingRange = ({ foundingPartitionCount }: ClusterMap, partition: PartitionId): BucketRange | undefined =>
   partition < foundingPartitionCount ? bucketRange(partition, foundingPartitionCount) : undefined

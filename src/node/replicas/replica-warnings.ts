@@ -1,9 +1,9 @@
 import type { Logger, PartitionId } from '../../base/index.js'
 
-/** Milliseconds between two log messages about the same kind of problem with one replica. */
+/** Milliseconds between two log messages about the same kind of error in one replica. */
 const WARN_EVERY_MS = 60_000
 
-/** Logs those problems of a replica that can recur with every request or heartbeat. */
+/** Rate-limits the logging of replica errors that can recur with every request or heartbeat. */
 export class ReplicaWarnings {
   readonly #log: Logger
   readonly #partition: PartitionId

@@ -39,8 +39,8 @@ import type { WriteBackScheduler } from './write-back-scheduler.js'
 /** The set of all replicas of the node. `ReplicaSet` implements this interface. */
 export interface ReplicaOwner {
   /**
-   * The replica was given an input: its effects have to be carried out in this turn of the main loop, and its deadline
-   * may have changed.
+   * The replica was given an input: its effects have to be executed in this turn of the main loop, and its deadline may
+   * have changed.
    */
   touched(replica: ScheduledReplica): void
   /**
@@ -75,8 +75,8 @@ export interface ReplicaParts {
 
 /**
  * One replica of one partition: its Raft group, its state machine, and its records on disk. `ReplicationGroup` does no
- * I/O. It returns effects: records to persist, messages to send, and entries to apply. This class carries them out in
- * this order.
+ * I/O. It returns effects: records to persist, messages to send, and entries to apply. This class executes them in this
+ * order.
  */
 export class Replica {
   readonly partition: PartitionId
@@ -86,9 +86,9 @@ export class Replica {
    * ended.
    */
   isReceiving = false
-  /** What is left of its records, while it `isDamaged`. */
+  /** The readable remains of the replica's records, while it `isDamaged`. */
   damagedBoot: DamagedBoot | undefined
-  /** While it `isDamaged`: when it last heard a master, or else when it was opened. */
+  /** While the replica `isDamaged`: when it last heard from a master, or else when it was opened. */
   ledAtMs: number
   readonly #group: ReplicationGroup
   readonly #parts: ReplicaParts
@@ -101,9 +101,12 @@ export class Replica {
   /** The last entry of the newest log record that is known to be damaged. */
   #droppedIndex = toLogIndex(0)
   #failure: string | undefined
-  /** Whether it has stopped at an entry that this version cannot decode, and so has an intact log and intact keys. */
+  /**
+   * Whether the replica has stopped at an entry that this version cannot decode, and so has an intact log and intact
+   * keys.
+   */
   #hasStoppedWithKeys = false
-  /** Answers other members in place of `#group` if the replica's records are damaged. */
+  /** Responds to other members in place of `#group` if the replica's records are damaged. */
   #damaged: DamagedReplica | undefined
   readonly #refills = new Refills()
   readonly #retention: LogRetention
@@ -113,10 +116,10 @@ export class Replica {
    * replace it.
    */
   #rereadAtMs = Infinity
-  /** Set while the replica has stopped at a damaged record, and expects to go on from its own disk. */
+  /** Set while the replica has stopped at a damaged record, and expects to continue from its own disk. */
   #repair: 'awaited' | 'done' | undefined
   /**
-   * While this replica is stuck before a split or merge that it cannot carry out: the index of the last applied entry.
+   * While this replica is stuck before a split or merge that it cannot execute: the index of the last applied entry.
    * Normally undefined.
    */
   #heldIndex: LogIndex | undefined
@@ -166,7 +169,7 @@ export class Replica {
 
   /**
    * Returns the group so that the caller can give it an input. Also schedules this replica, because the input may have
-   * effects to carry out.
+   * effects to execute.
    */
   #touch(): ReplicationGroup {
     this.#parts.replicas.touched(this)
@@ -234,7 +237,7 @@ export class Replica {
   /** Whether the disk has the replica's state, so that a record of it may be replaced by a good copy. */
   get isRepairable(): boolean {
     if (this.#failure !== undefined) return false
-    // The overlay no longer tells which keys the last stored state has changed.
+    // The write buffer no longer tells which keys the last stored state has changed.
     return !this.#group.isInstalling || (this.hasState && this.#stateBatch <= this.#parts.commit.durable)
   }
 
@@ -289,7 +292,7 @@ export class Replica {
 
   /**
    * Commits, applies and stores the whole log, even entries that may never have had a quorum. Used when a recovery
-   * continues from this copy.
+   * continues from this replica.
    */
   settle(): void {
     // Retry the split or merge; skip it if still blocked.
@@ -325,21 +328,21 @@ export class Replica {
   }
 
   /**
-   * Hands mastership to `to`, or returns false if that is impossible. A stopping node passes undefined, to pick the
+   * Transfers leadership to `to`, or returns false if that is impossible. A stopping node passes undefined, to pick the
    * most up-to-date voter.
    */
   transfer(to: MemberId | undefined, nowMs: number): boolean {
     return this.#failure === undefined && this.#touch().transferLeadership(to, nowMs)
   }
 
-  /** Asks members whether the group has removed this replica. */
+  /** Queries members to learn whether the group has removed this replica. */
   askIfRemoved(members: readonly MemberId[], nowMs: number): void {
     if (this.#failure === undefined) this.#touch().askIfRemoved(members, nowMs)
     for (const { to, message } of this.#damaged?.askIfRemoved(members) ?? [])
       this.#parts.events.sendToMember(to, message)
   }
 
-  /** Requests one read index for several reads, which share `id`. The listener gets the answer. */
+  /** Requests one read index for several reads, which share `id`. The listener gets the result. */
   read(id: number, nowMs: number): void {
     this.#touch().read(id, nowMs)
   }
@@ -371,7 +374,7 @@ export class Replica {
 
   /**
    * Begins a snapshot for a slave.
-   * @returns a counter for the caller to record the bytes sent, or undefined if a snapshot is already under way
+   * @returns a counter for the caller to record the bytes sent, or undefined if a snapshot is already in progress
    */
   beginSnapshot(to: MemberId): SnapshotProgress | undefined {
     return this.#retention.beginSnapshot(to, this.machine.storedBytes)
@@ -396,7 +399,7 @@ export class Replica {
   }
 
   /**
-   * Gives up the old state in favour of a complete snapshot.
+   * Abandons the old state in favour of a complete snapshot.
    * @returns false if the snapshot is no longer needed, so the old state stays
    */
   giveUpState(header: SnapshotHeader, nowMs: number): boolean {
@@ -405,7 +408,7 @@ export class Replica {
     return true
   }
 
-  /** Called when the old state is given up: to make room for a snapshot, or because the snapshot is complete. */
+  /** Called when the old state is abandoned: to make room for a snapshot, or because the snapshot is complete. */
   forgetState(): void {
     this.#forgetUnstored()
     this.#rereadAtMs = Infinity
@@ -500,8 +503,8 @@ export class Replica {
   }
 
   /**
-   * Persists and sends what the group requested in this pass of the main loop. Committed entries are left to `apply`,
-   * which runs after the disk write has started. They can wait, because no other node depends on them being applied.
+   * Persists and sends what the group requested in this turn. Committed entries are left to `apply`, which runs after
+   * the disk write has started. They can wait, because no other node depends on them being applied.
    * @returns whether `apply` has something to do
    */
   carryOut(): boolean {
@@ -520,7 +523,7 @@ export class Replica {
     return this.#unapplied !== undefined
   }
 
-  /** Applies committed entries, answers requests, and carries out the effects that follow. */
+  /** Applies committed entries, responds to requests, and executes the effects that follow. */
   apply(): void {
     do {
       const effects = this.#unapplied
@@ -611,7 +614,10 @@ export class Replica {
     this.#parts.writeBacks.applied(this, logBytesOf(committed))
   }
 
-  /** @returns false if it has to begin now. A write-back frees memory, and its deletions free disk space */
+  /**
+   * Tries to postpone the write-back, which frees memory and, through deletions, disk space. @returns false if it has
+   * to begin now
+   */
   #postponeWriteBack(): boolean {
     const { commit, node } = this.#parts
     return commit.freeSpace === 'ample' && node.memory?.isShort !== true && this.#unstored.postpone(this.#nowMs)
@@ -700,7 +706,7 @@ export class Replica {
     const hasShrunk = this.#unstored.hasShrunk(storedBytes)
     this.#parts.commit.afterNextFlush(() => {
       this.#durableApplied = index
-      // Only now, because snapshots are read from the disk.
+      // Report shrinking only once the state is durable, because snapshots are read from the disk.
       if (this.#failure === undefined && hasShrunk) this.#touch().stateShrank(this.#nowMs)
       if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
     })
@@ -797,7 +803,7 @@ export class Replica {
   }
 
   /**
-   * Called if a split or merge cannot be carried out, usually because the other partition involved has no usable state
+   * Called if a split or merge cannot be executed, usually because the other partition involved has no usable state
    * here. This replica waits for a snapshot. Meanwhile it keeps its state, which may be one of the last copies. After a
    * restart, it stops at the same entry again.
    */

@@ -24,13 +24,13 @@ const READ_WAIT_MS_MAX = 1000
 /**
  * Linearizable reads go to the master if this replica's state was last known to be up to date more than this many ms
  * ago. The limit has to exceed two seconds, because a replica of a quiescent (idle) group may go that long without
- * confirmation that it is up to date. Also, once a read has given up after `READ_WAIT_MS_MAX`, all linearizable reads
+ * confirmation that it is up to date. Also, once a read has timed out after `READ_WAIT_MS_MAX`, all linearizable reads
  * go to the master for this many ms.
  */
 const READ_AGE_MS_MAX = 5000
 /**
- * A scan may show a key for this many ms after its end. A master logs the time every second where keys are due, so
- * normally no scan has to wait. The contract allows 2 s, the rest of which is for the answer's way.
+ * A scan may show a key for this many ms after its expiry. A master logs the time every second where keys are due, so
+ * normally no scan has to wait. The contract allows 2 s, the rest of which is for delivering the response.
  */
 const SCAN_OVERDUE_MS_MAX = 1500
 
@@ -41,10 +41,7 @@ interface ReadBatch {
   reads: readonly PendingRead[]
 }
 
-/**
- * A read that is ready, but waits for a later turn (pass of the main loop) because this turn's byte budget for reads is
- * used up.
- */
+/** A read that is ready, but waits for a later turn because this turn's byte budget for reads is used up. */
 interface PostponedRead {
   readonly work: PendingRead
   /**
@@ -81,8 +78,7 @@ export interface RequestQueueOwner {
 
 /**
  * The requests that wait for one partition's replica on this node. Writes that arrive while the disk flushes a batch
- * become one log entry, and reads that arrive in one turn (one pass of the main loop) share one read index. Each
- * request is settled (answered) exactly once.
+ * become one log entry, and reads that arrive in one turn share one read index. Each request is settled exactly once.
  */
 export class RequestQueue implements ReplicaListener {
   readonly machine: KvMachine
@@ -94,12 +90,13 @@ export class RequestQueue implements ReplicaListener {
   #reads: PendingRead[] = []
   readonly #postponed: PostponedRead[] = []
   /**
-   * Oldest first, which is also the order of their answers. This is not a Map: when V8 rehashes a Map, it links the old
-   * hash table to the new one, and that chain keeps answered requests in memory until the next full garbage collection.
+   * Reads that wait for a read index, oldest first, which is also the order in which they complete. This is not a Map:
+   * when V8 rehashes a Map, it links the old hash table to the new one, and that chain keeps completed requests in
+   * memory until the next full garbage collection.
    */
   #pendingReads: ReadBatch[] = []
   #nextReadId = 1
-  /** The time at which a read last gave up after it had waited for `READ_WAIT_MS_MAX`. */
+  /** The time at which a read last timed out after it had waited for `READ_WAIT_MS_MAX`. */
   #lateReadMs = -Infinity
   /** The last result of `ageMsMax`, and the time and role for which it was computed. */
   #age: { readonly atMs: number; readonly as: string | undefined; readonly ms: number } = {
@@ -162,7 +159,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Ends the waits of blocked commands whose time is over. They become reads, because only a confirmed master can say
+   * Ends the waits of blocked commands that have timed out. They become reads, because only a confirmed master can say
    * that there was nothing for them.
    */
   tickPrograms(nowMs: number): void {
@@ -194,7 +191,7 @@ export class RequestQueue implements ReplicaListener {
     return this.#reads.length + this.#postponed.length
   }
 
-  /** Queues a write. If this replica is not the master, the write is refused at the end of the turn. */
+  /** Queues a write. If this replica is not the master, the write is rejected at the end of the turn. */
   write(work: PendingWrite): void {
     this.#writes.add(work)
     if (work.isBatched === true) this.#owner.commitDelay.addBatched(work.peer)
@@ -203,7 +200,7 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * Whether linearizable reads should go to the master on another node instead of this replica. There are two reasons.
-   * While this node's disk hangs, the replica cannot answer its master, and may get no new entries. And after a
+   * While this node's disk hangs, the replica cannot respond to its master, and may get no new entries. And after a
    * disconnection or with a full disk, the replica may be so far behind that a read would wait too long.
    */
   sendsReadsToMaster(nowMs: number): boolean {
@@ -222,11 +219,11 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Whether this replica is new: it may be far behind and does not know yet how old its state is, so it answers no
-   * local reads. This applies to a learner that was just added, and to a replica that was removed from this node and
-   * added again. The group's initial Raft configuration may list the latter as a voter, but like a learner it must not
-   * vote until it has caught up. A restarted learner does not count as new while there is no master, because it may
-   * hold the last copy of the data.
+   * Whether this replica is new: it may be far behind and does not know yet how old its state is, so it serves no local
+   * reads. This applies to a learner that was just added, and to a replica that was removed from this node and added
+   * again. The group's initial Raft configuration may list the latter as a voter, but like a learner it must not vote
+   * until it has caught up. A restarted learner does not count as new while there is no master, because it may hold the
+   * last copy of the data.
    */
   isNew(nowMs: number): boolean {
     const { isVoter, mayVote, lastIndex, lastLeaderContactMs } = this.replica.group
@@ -235,7 +232,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Answers a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up.
+   * Serves a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up.
    */
   readLocal(work: PendingRead, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
@@ -249,7 +246,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Answers as many postponed reads as this turn has capacity for. A linearizable read needs a new read index if, while
+   * Serves as many postponed reads as this turn has capacity for. A linearizable read needs a new read index if, while
    * it was postponed, the replica's state was replaced by one with a lower applied index.
    */
   answerPostponed(nowMs: number): void {
@@ -311,7 +308,7 @@ export class RequestQueue implements ReplicaListener {
     const { kind } = result.result
     if (kind === 'set' || kind === 'committed' || kind === 'delete' || kind === 'conflict' || kind === 'program')
       this.#owner.spareTime.requestCount++
-    else if (kind === 'block' && this.replica.isMaster) this.#owner.wantsTurn = true // for the blocks that wait
+    else if (kind === 'block' && this.replica.isMaster) this.#owner.wantsTurn = true // waiting blocks may now be released
     this.#writes.applied(result)
   }
 
@@ -352,7 +349,7 @@ export class RequestQueue implements ReplicaListener {
     for (const work of this.#takeReads(id)) work.settle(failed('not_master', reason, this.replica.master))
   }
 
-  /** Removes and returns the reads that wait for the read index `id`. There are none if they have given up. */
+  /** Removes and returns the reads that wait for the read index `id`. There are none if they have timed out. */
   #takeReads(id: number): readonly PendingRead[] {
     const pending = this.#pendingReads
     if (pending[0]?.id === id) return (pending.shift() as ReadBatch).reads
@@ -391,7 +388,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * The time that the master would log now, as far as this node can tell, in ms since 1970. The logged time if it
+   * The time that the master would log now, as far as this node can tell, as Unix time in ms. The logged time if it
    * cannot tell.
    */
   get timeMs(): number {
@@ -403,9 +400,9 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Keeps a linearizable read back if it has met a key that has ended by the clock, but not by the log. If this node
-   * does not know the time, any key with an expiry may have ended long ago.
-   * @returns whether it did
+   * Delays a linearizable read that found a key that has expired by the clock, but not by the log. If this node does
+   * not know the time, any key with an expiry may have expired long ago.
+   * @returns whether the read is delayed
    */
   waitsForTime(work: PendingRead, expiresAtMs: number | undefined): boolean {
     if (work.isTimeLogged === true || !this.mayHaveEnded(expiresAtMs)) return false
@@ -413,7 +410,7 @@ export class RequestQueue implements ReplicaListener {
     return true
   }
 
-  /** Whether a key that has not ended by the log may have ended by the clock. */
+  /** Whether a key that has not expired by the log may have expired by the clock. */
   mayHaveEnded(expiresAtMs: number | undefined): boolean {
     if (expiresAtMs === undefined || expiresAtMs <= this.machine.counts.timeMs) return false
     return !this.#owner.services.time.isKnown || expiresAtMs <= this.timeMs
@@ -436,22 +433,22 @@ export class RequestQueue implements ReplicaListener {
     return this.#owner.readBudgetBytes > 0
   }
 
-  /** Whether programs have to leave the event loop to heartbeats for now. */
+  /** Whether programs are paused, so that the event loop can handle heartbeats. */
   get isResting(): boolean {
     return this.#owner.services.nowMs < this.#owner.programPace.restsUntilMs
   }
 
-  /** Charges scripts that only read to the pace of all programs. */
+  /** Charges the work of read-only scripts to the program throttle. */
   countScripts(work: number): void {
     this.#owner.programPace.spend(work, this.#owner.services.nowMs)
   }
 
-  /** Charges the values of an answer to this turn's byte budget for reads. */
+  /** Charges the values of a response to this turn's byte budget for reads. */
   countRead(bytes: number): void {
     this.#owner.readBudgetBytes -= bytes
   }
 
-  /** Answers a read. While it waited for its read index, its key may have moved to another partition. */
+  /** Serves a read. While it waited for its read index, its key may have moved to another partition. */
   #answer(work: PendingRead, moment: ReadMoment): void {
     if (work.query === undefined || work.query.kind === 'transaction' || work.query.kind === 'program')
       this.#owner.spareTime.requestCount++

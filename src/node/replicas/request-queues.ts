@@ -38,15 +38,12 @@ export class RequestQueues implements RequestQueueOwner {
   readonly #queues = new Map<PartitionId, RequestQueue>()
   /** The queues with waiting requests. */
   readonly #busy = new Set<RequestQueue>()
-  /** Those whose programs waited for their log to be applied when this turn's writes were submitted. */
+  /** The queues whose programs waited for their log to be applied when this turn's writes were submitted. */
   #draining: RequestQueue[] = []
   /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
   #holdEndsMs = Infinity
   #expireProposedAtMs = 0
-  /**
-   * Whether the last turn (pass of the main loop) used up its byte budget for reads, so that some reads may have been
-   * postponed.
-   */
+  /** Whether the last turn used up its byte budget for reads, so that some reads may have been postponed. */
   #wasFull = false
 
   constructor(
@@ -130,7 +127,7 @@ export class RequestQueues implements RequestQueueOwner {
       this.#holdEndsMs = Math.min(this.#holdEndsMs, nowMs + HELD_CHECK_MS)
   }
 
-  /** A queue that got time for blocks moves to the end of the line, so that partitions take turns. */
+  /** A queue that released blocks moves to the back, so that partitions are served round-robin. */
   #releaseBlocks(nowMs: number): void {
     let served: RequestQueue[] | undefined
     for (const queue of this.#busy) {
@@ -141,8 +138,8 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Called at the start of each turn: answers postponed reads before newer ones can use the turn's byte budget. A queue
-   * that exhausts the budget moves to the end of the line, so that one partition cannot keep the others waiting.
+   * Called at the start of each turn: serves postponed reads before newer ones can use the turn's byte budget. A queue
+   * that exhausts the budget moves to the back, so that one partition cannot keep the others waiting.
    */
   beginTurn(nowMs: number): void {
     if (!this.#wasFull) return

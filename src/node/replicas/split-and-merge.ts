@@ -100,7 +100,8 @@ export class SplitAndMerge implements Neighbours {
 
   maySplitOff(right: PartitionId): boolean {
     const { replicas, retired } = this.#parts
-    // No replica could keep the right half, which may have the last good copy of a value.
+    // If the split has been merged back, no replica could keep the right half, which may have the last good copy of a
+    // value.
     const isMergedBack = replicas.map !== undefined && isMergedAway(replicas.map, right)
     return !isMergedBack && retired.isClear(right) && this.#isUnused(right)
   }
@@ -117,7 +118,7 @@ export class SplitAndMerge implements Neighbours {
    * Otherwise, after a crash, the group's first master could lead the same term again with other entries.
    *
    * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries
-   * that the state from the split does not reflect. In that case the keys become an old copy (`keepSplitOff`).
+   * that the state from the split does not reflect. In that case the keys become an old replica (`keepSplitOff`).
    */
   splitOff(left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
     const { commit, log, buckets, replicas, retired } = this.#parts
@@ -239,10 +240,10 @@ export class SplitAndMerge implements Neighbours {
 
   /**
    * Hands a replica's buckets after `last` to the partitions that begin there, as if it had applied the splits that it
-   * has missed. Each part becomes an old copy, which stays until a snapshot replaces it, or until its group says that
-   * this node is no member. It may have the last good copy of a value, and a recovery can fall back on it.
-   * @param keys `Replica.storedKeys` before its state was given up
-   * @returns the buckets of these copies
+   * has missed. Each part becomes an old replica, which stays until a snapshot replaces it, or until its group says
+   * that this node is no member. It may have the last good copy of a value, and a recovery can fall back on it.
+   * @param keys `Replica.storedKeys` before its state was abandoned
+   * @returns the buckets of these replicas
    */
   keepSplitOff(left: PartitionId, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
     const machine = this.#parts.replicas.queue(left)?.machine
@@ -263,8 +264,8 @@ export class SplitAndMerge implements Neighbours {
 
   /**
    * Called before a replica is retired, because its group has removed it or its partition was merged away. If it has
-   * missed splits or merges, its keys belong to other groups now, and become old copies of theirs (`keepSplitOff`).
-   * Such a copy may have too few buckets, like any that is older than a merge.
+   * missed splits or merges, its keys belong to other groups now, and become old replicas of theirs (`keepSplitOff`).
+   * Such a replica may have too few buckets, like any that is older than a merge.
    * @returns 'rest' if the caller has to retire the replica with the buckets that it still has, 'done' if it is
    * retired, and 'wait' if it has to stay until another replica is deleted
    */

@@ -1,4 +1,4 @@
-/** Reads single records of a state from the disk, without looking at the overlay. */
+/** Reads single records of a state from the disk, without looking at the write buffer. */
 import { DecodeError } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { decodeRecordHead, decodeValueRecord, isHole } from '../../core/disk-format/index.js'
@@ -42,8 +42,8 @@ export function readStored({ disk, sides }: Source, bucket: Bucket, key: Uint8Ar
 }
 
 /**
- * The same, but a large value or a hole is an `UnloadedValue`, which must not be kept. Most writes need only the size
- * and revision of what they replace.
+ * Like `readStored`, but a large value or a hole is an `UnloadedValue`, which must not be kept. Most writes need only
+ * the size and revision of what they replace.
  */
 export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
   const { disk, sides } = source

@@ -18,7 +18,7 @@ export interface SystemPartition {
   /**
    * Proposes a change of the map. Returns false if this node is not the coordinator.
    * @param requests a new value for `ClusterMap.requests`, the list of changes to cluster settings that operators have
-   * asked for. Pass it only while `isMapChanging` is false
+   * requested. Pass it only while `isMapChanging` is false
    */
   proposeMap(command: MapCommand, requests?: readonly SettingRequest[]): boolean
   /**

@@ -6,19 +6,24 @@ import type { ByteString, WaitQuery } from '../../../protocols/kv/index.js'
 import { failed, IDS_PER_GENERATION } from './pending-request.js'
 import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
 
-/** A bucket's programs wait at most this many ms for a blocked command to follow its offer. */
+/** A bucket's programs wait at most this many ms for a blocked command to claim its offer. */
 const OFFER_MS_MAX = 250
-/** The same for an offer that follows a late claim. Its origin has just proved to be alive, but slow or far away. */
+/**
+ * Like `OFFER_MS_MAX`, for an offer that follows a late claim. Its origin has just proved to be alive, but slow or far
+ * away.
+ */
 const RENEWED_OFFER_MS_MAX = 1000
-/** A command whose wait has ended keeps its place for this many ms. Its node may have gone long ago. */
+/** A command whose wait has ended keeps its queue position for this many ms. Its node may have gone long ago. */
 const RENEWAL_MS_MAX = 1000
-/** Waits end at multiples of this many ms, so that many end together. */
+/** Wait timeouts are rounded to multiples of this many ms, so that many expire together. */
 const END_STEP_MS = 10
 
-/** It is always safe to say this: the command is then tried, and waits again if it finds nothing. */
+/**
+ * Wakes a blocked command. A spurious wake-up is safe: the command is then tried, and waits again if it finds nothing.
+ */
 export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isReady: true }, ageMsMax: 0 }
 
-/** The origin sends the query again, and the command gets its place in the line back. */
+/** Makes the origin resend the query. The command regains its queue position. */
 const ASK_AGAIN = failed('misrouted', 'this node has not followed an offer in time')
 
 /** The blocked commands of one key, in the order of their arrival. */
@@ -31,7 +36,10 @@ interface Line {
 }
 
 interface Waiter {
-  /** Undefined while the command is away: it has found nothing, and will ask again or withdraw. */
+  /**
+   * The waiting query. Undefined while the command is away: it has found nothing, and will resend the query or
+   * withdraw.
+   */
   readonly work: PendingRead | undefined
   readonly bucket: Bucket
   readonly query: WaitQuery
@@ -40,10 +48,10 @@ interface Waiter {
   readonly lines: Line[]
 }
 
-/** A blocked command was told that its key has an element for it. */
+/** A notification to a blocked command that its key has an element for it. */
 interface Offer {
   readonly bucket: Bucket
-  /** A renewed offer has no line, and may have no waiter. */
+  /** A renewed offer has no queue, and may have no waiter. */
   readonly waiter: Waiter | undefined
   readonly line: Line | undefined
   /** False if the command was away. A claim that arrives then was sent before this offer. */
@@ -51,15 +59,15 @@ interface Offer {
   /** A renewed offer travels in a log entry, and does not expire before that is committed. */
   readonly isUncommitted?: () => boolean
   untilMs: number
-  /** The program with which it takes the element, once that has arrived. */
+  /** The program with which the command takes the element, once that program has arrived. */
   claim: PendingWrite | undefined
 }
 
-/** What the key of a line has. */
+/** The elements available at a wait queue's key. */
 interface Stock {
   readonly line: Line
   readonly entry: NonNullable<ReturnType<Keyspace['peek']>>
-  /** How many of its elements are not offered yet. */
+  /** The number of elements that are not offered yet. */
   left: number
 }
 
@@ -74,14 +82,17 @@ function writtenNames({ operation }: PendingWrite): string[] {
   return operations.map(({ key }) => nameOf(database, keyText(key)))
 }
 
-/** The clocks of different nodes need not agree, but the arrival times here are only exact to a message's delay. */
+/**
+ * Orders waiters by arrival. The clocks of different nodes need not agree, but the arrival times here are only exact to
+ * a message's delay.
+ */
 const isBefore = (left: Waiter, right: Waiter): boolean =>
   left.query.peer === right.query.peer ? left.query.ticket < right.query.ticket : left.arrivedMs <= right.arrivedMs
 
 const suits = ({ query }: Waiter, { entry }: Stock): boolean =>
   typeOfTag(query.typeTag) === entry.type && entry.revision > (query.after ?? 0)
 
-/** The commands for which these keys may have something, each after those that it must not pass. */
+/** The commands that these keys may be able to serve, ordered so that none overtakes an earlier one. */
 function candidatesOf(stocks: readonly Stock[]): Waiter[] {
   const total = stocks.reduce((sum, { left }) => sum + left, 0)
   const found = new Set<Waiter>()
@@ -103,17 +114,17 @@ function candidatesOf(stocks: readonly Stock[]): Waiter[] {
  * replicated, and none of it decides a result: it only says when a command is tried.
  */
 export class Waiters {
-  /** When the next wait or offer ends, or earlier. */
+  /** A lower bound on the time at which the next wait or offer expires. */
   nextDeadlineMs = Infinity
   /** The programs that have yielded to blocked commands. */
   readonly deferred = new WeakSet<PendingWrite>()
-  /** The other writes that have done so, each with the offer that it waits for. */
+  /** The other writes that have yielded to blocked commands, each with the offer that it waits for. */
   readonly #delayed = new WeakMap<PendingWrite, Offer>()
   readonly #waiters = new Map<string, Waiter>()
   readonly #lines = new Map<string, Line>()
-  /** In the order in which they were made. */
+  /** The open offers, oldest first. */
   readonly #offers = new Map<string, Offer>()
-  /** The lines whose keys may have something for them. */
+  /** The wait queues whose keys may have elements to offer. */
   readonly #due = new Set<Line>()
   /** The offer that each of these programs has claimed. */
   readonly #claimed = new WeakMap<PendingWrite, Offer>()
@@ -163,7 +174,7 @@ export class Waiters {
     }
   }
 
-  /** @returns whether the program follows an offer. It is then kept here until `takeClaims` */
+  /** @returns whether the program claims an open offer. It is then kept here until `takeClaims` */
   claim(work: PendingWrite, ticket: number): boolean {
     const name = ticketOf(work.peer, ticket)
     const offer = this.#offers.get(name)
@@ -251,8 +262,9 @@ export class Waiters {
   }
 
   /**
-   * Wakes the commands whose keys have something for them, but for those in buckets that `isSkipped`.
-   * @param keyspaceOf the state after all programs so far. If it cannot be read, the commands find out why themselves
+   * Wakes the commands whose keys have something for them, except those in buckets that `isSkipped`.
+   * @param keyspaceOf the state after all programs so far. If it cannot be read, the commands get the error when they
+   * run
    */
   offer(
     keyspaceOf: (bucket: Bucket, database: number) => Keyspace,
@@ -276,9 +288,9 @@ export class Waiters {
     if (stocks.size > 0) this.#serve(stocks, nowMs)
   }
 
-  /** Serves all lines together, because a command takes from the first of its keys that has something. */
+  /** Serves all queues together, because a command takes from the first of its keys that has something. */
   #serve(stocks: ReadonlyMap<Line, Stock>, nowMs: number): void {
-    // Where a command that is away has its turn. It cannot claim before those behind it would.
+    // The buckets in which the next command in the queue is away. Later commands must wait, or they would claim first.
     const paused = new Set<Bucket>()
     for (const waiter of candidatesOf([...stocks.values()])) {
       const stock = waiter.lines
@@ -306,9 +318,9 @@ export class Waiters {
   }
 
   /**
-   * Ends the waits and offers whose time is over. A process that lets an offer pass may be frozen or gone, so its
-   * commands have to ask again: it must not hold up the bucket once for each of them. Those of the node's next process
-   * stay, or later ones would pass them.
+   * Expires waits and offers. A process that misses an offer may be frozen or gone, so all its commands must resend
+   * their queries: otherwise it would stall the bucket once per command. Commands of that node's next process stay, or
+   * later ones would overtake them.
    * @param timedOut has to settle the request
    */
   expire(nowMs: number, timedOut: (work: PendingRead) => void): void {
@@ -338,7 +350,7 @@ export class Waiters {
     this.nextDeadlineMs = nextMs
   }
 
-  /** Gives this answer to all that wait in some buckets, and to their claims. */
+  /** Rejects all waiters in the selected buckets, and their claims, with this result. */
   refuse(isRefused: (bucket: Bucket) => boolean, answer: RequestResult): void {
     for (const waiter of this.#waiters.values()) if (isRefused(waiter.bucket)) this.#end(waiter, answer)
     for (const [name, { bucket, claim }] of this.#offers) {
@@ -360,7 +372,7 @@ export class Waiters {
     if (answer !== undefined) waiter.work?.settle(answer)
   }
 
-  /** The element may be left for the next command. */
+  /** Closes an offer. Its element may still be there for the next command. */
   #endOffer(name: string): void {
     const offer = this.#offers.get(name)
     const line = offer?.line && this.#lines.get(offer.line.name)

@@ -29,8 +29,8 @@ import { hasIdempotencyKey, needsFreeSpace, needsTime, repeatableOf } from './wr
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
 /**
- * On a full disk, a partition still takes new slots while its idempotency keys have fewer bytes than this. Every delete
- * of the library has a slot, also one that finds no key.
+ * On a full disk, a partition still takes new idempotency slots while its idempotency keys have fewer bytes than this.
+ * Every delete of the library has a slot, also one that finds no key.
  */
 const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
 /** A key of a block counts as at least this many bytes of its entry, so that the entry's size bounds its work. */
@@ -39,15 +39,15 @@ const BLOCK_KEY_BYTES_MIN = 64
 /** Whether a write may enter the log. */
 export type Admission =
   | { readonly kind: 'admit' }
-  /** It is judged again for a later entry. */
+  /** The write is checked again for a later entry. */
   | { readonly kind: 'wait'; readonly reason: string }
   /** The replica cannot read something that the write needs. */
   | { readonly kind: 'unreadable'; readonly error: Error }
-  /** It has changed nothing. */
+  /** The write is rejected, and has changed nothing. */
   | { readonly kind: 'refuse'; readonly code: KvFailureCode; readonly reason: string }
-  /** It began so long ago that it may have been applied in a session that is forgotten. */
+  /** The write began so long ago that it may have been applied in a session that is forgotten. */
   | { readonly kind: 'forgotten'; readonly forgottenMs: number }
-  /** It has entered the log before. Without a `result`, that entry is not applied yet. */
+  /** The write has entered the log before. Without a `result`, that entry is not applied yet. */
   | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
 
 export const refuse = (code: KvFailureCode, reason: string): Admission => ({ kind: 'refuse', code, reason })
@@ -68,27 +68,30 @@ const WAIT_FOR_SLAVES: Admission = { kind: 'wait', reason: 'the log keeps entrie
 
 /** The log entry that is being put together. `WriteAdmission.decide` counts each write that it admits in it. */
 export interface EntryDraft {
-  /** What the group said when the entry was begun. */
+  /** Whether the group reported free disk space when the entry was begun. */
   readonly hasFreeSpace: boolean
   readonly needsFullLog: boolean
   /** The bytes of stored values that earlier, unapplied entries touch. */
   readonly readBytesBefore: number
-  /** The same, with this entry. */
+  /** `readBytesBefore` plus the bytes that this entry touches. */
   readBytes: number
-  /** About the size of its commands, with the stored values that they return or write again. */
+  /** The approximate size of the entry's commands, with the stored values that they return or write again. */
   bytes: number
-  /** The time, if one of its writes needs it. */
+  /** The timestamp, if one of the entry's writes needs it. */
   stamp: Stamp | undefined
-  /** Whether no write has been judged for it yet. */
+  /** Whether no write has been considered for this entry yet. */
   isNew: boolean
 }
 
 /** The stored values that a transaction touches. */
 interface Touched {
   readonly readBytes: number
-  /** The bytes of those among them that it returns or writes again. */
+  /** The bytes of the touched values that the transaction returns or rewrites. */
   readonly keptBytes: number
-  /** Whether the outcome may depend on the time, because one of them may have ended since the time was last logged. */
+  /**
+   * Whether the outcome may depend on the time, because a touched value may have expired since the time was last
+   * logged.
+   */
   readonly mayHaveEnded: boolean
 }
 
@@ -101,13 +104,13 @@ export interface ProposingQueue {
   readonly clock: PartitionClock
 }
 
-/** What all partitions of the node share. */
+/** The write limits that all partitions of the node share. */
 export interface WriteLimits {
   readonly largeWrites: Pick<LargeWrites, 'admits'>
   readonly services: Pick<QueueServices, 'revokedEpoch'>
 }
 
-/** Decides which writes may enter the log of one partition. Only a master asks. */
+/** Decides which writes may enter the log of one partition. Only used at a master. */
 export class WriteAdmission {
   readonly #queue: ProposingQueue
   readonly #limits: WriteLimits
@@ -162,7 +165,7 @@ export class WriteAdmission {
     const { machine, replica, clock } = this.#queue
     const write = work.operation
     if (entry.readBytes >= UNAPPLIED_READ_BYTES_MAX) return WAIT_FOR_READS
-    // Slaves hold back whole entries.
+    // Throttling for lagging slaves applies per entry, so only its first write is checked.
     if (entry.isNew && replica.holdsWrites(nowMs)) return WAIT_FOR_SLAVES
     entry.isNew = false
 
@@ -200,7 +203,7 @@ export class WriteAdmission {
     return ADMIT
   }
 
-  /** What keeps a write out whatever it does: it is a repetition, or has come to the wrong place or too late. */
+  /** The checks that do not depend on a write's content: whether it is a duplicate, is misrouted or is too late. */
   priorProblem(work: PendingWrite): Admission | undefined {
     const { machine } = this.#queue
     const result = machine.lookup(work.peer, work.generation, work.sequence)
@@ -227,7 +230,7 @@ export class WriteAdmission {
   /**
    * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway.
    * Small and missing values are then in the cache when the entry is applied. Values that unapplied entries write are
-   * not seen. So until a new master has applied its predecessors' entries, any key may have ended. Plain writes never
+   * not seen. So until a new master has applied its predecessors' entries, any key may have expired. Plain writes never
    * need the time.
    */
   #touchedBy({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
@@ -269,7 +272,7 @@ export class WriteAdmission {
     return this.#reserve.admits(client, transaction, keptBytes, log, nowMs)
   }
 
-  /** Whether the transaction has a slot whose record exists, so that it adds none. */
+  /** Whether the transaction has an idempotency slot whose record exists, so that it adds none. */
   #reusesSlot(bucket: Bucket, transaction: Transaction): boolean {
     try {
       return (
@@ -282,7 +285,7 @@ export class WriteAdmission {
     }
   }
 
-  /** Whether a write has to be refused on a full disk for the record of its idempotency key. */
+  /** Whether a write has to be rejected on a full disk for the record of its idempotency key. */
   #needsSpaceForKey(work: PendingWrite): boolean {
     const { bucket, operation } = work
     if (operation.op === 'block')
@@ -341,8 +344,8 @@ export class WriteAdmission {
 
   /**
    * Reads what a write needs before it is proposed: an entry that needs lost bytes would stop every replica. A plain
-   * write needs only a head, which even a lost record has. So it is read only if a repair may be under way, or if the
-   * only voter's disk may fail. So it is with the keys of a block, but its slot is always read.
+   * write needs only a head, which even a lost record has. So it is read only if a repair may be in progress, or if the
+   * only voter's disk may fail. The same holds for the keys of a block, but its idempotency slot is always read.
    */
   #readProblem({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
     try {

@@ -1,11 +1,11 @@
-/** What a write needs before it can go into a log. */
+/** The preconditions for logging a write: free disk space and a timestamp. */
 import type { Repeatable } from '../../core/kv/index.js'
 import { definitionOf, hasExpiry, hasSlot, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import type { LoggedWrite } from '../../../protocols/kv/index.js'
 
 /**
- * Whether its operations may take more space than they free. Other writes are let through on a full disk, because they
- * are the way to make room.
+ * Whether a write's operations may take more space than they free. Other writes are let through on a full disk, because
+ * they are the way to make room.
  */
 export function needsFreeSpace(write: LoggedWrite): boolean {
   if (write.op === 'block')
@@ -20,7 +20,7 @@ export const repeatableOf = (write: LoggedWrite): Repeatable | undefined =>
 export const hasIdempotencyKey = (write: LoggedWrite): boolean =>
   write.op === 'transaction' && write.transaction.idempotencyKey !== undefined
 
-/** Whether its entry has to carry the time, even if nothing in the partition is going to end yet. */
+/** Whether a write's entry has to carry the time, even if nothing in the partition is going to expire yet. */
 export function needsTime(write: LoggedWrite): boolean {
   if (write.op !== 'transaction') return write.op === 'time' || (write.op === 'block' && hasSlot(write.block))
   return hasIdempotencyKey(write) || write.transaction.operations.some(hasExpiry)

@@ -21,8 +21,8 @@ const ENTRY_COMMANDS_MAX = 1024
  */
 const ENTRY_BYTES_MAX = 256 * 1024
 /**
- * Further blocks wait while a partition has this many bytes of them on their way through its log. That is enough to
- * keep the slaves busy, and leaves most of the log's limit for uncommitted bytes to clients.
+ * Further blocks wait while a partition has this many bytes of them in flight in its log. That is enough to keep the
+ * slaves busy, and leaves most of the log's limit for uncommitted bytes to clients.
  */
 const OPEN_BLOCK_BYTES_MAX = 1024 * 1024
 /** For `SpareTime`, this many bytes of a block count as one more key. */
@@ -42,9 +42,9 @@ export class WriteProposer implements ProgramProposer {
   readonly admission: WriteAdmission
   readonly #pace: ProgramLimits['programPace']
   #writes: PendingWrite[] = []
-  /** Blocks wait here for time that clients leave, and then join `#writes`. */
+  /** Blocks wait here until the background throttle releases them into `#writes`. */
   #blocks: PendingWrite[] = []
-  /** The blocks that have joined together, until the last of them is answered. */
+  /** Groups of blocks that were released together. Each stays until its last block completes. */
   #steps: Array<{ readonly bytes: number; readonly isOver: () => boolean }> = []
   readonly proposed = new AwaitedResults()
   /** The index of the newest entry with a write that needs the time. */
@@ -80,7 +80,7 @@ export class WriteProposer implements ProgramProposer {
     return this.admission.holdsWrites(nowMs) || this.isDraining
   }
 
-  /** Whether programs wait until the log is applied. Other writes wait with them, or it might never be. */
+  /** Whether programs wait until the log is applied. Other writes wait with them, or the log might never drain. */
   get isDraining(): boolean {
     const { programs } = this
     return programs.dueCount > 0 && (!programs.isDrained || this.#queue.replica.group.isHandingOver)
@@ -93,8 +93,8 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Lets as many blocks join the waiting writes as there is time for. A slave lets all go, so that they are refused.
-   * @returns whether any did
+   * Moves as many blocks to the waiting writes as the throttle allows. A slave releases all, so that they are rejected.
+   * @returns whether any block was released
    */
   releaseBlocks(spareTime: SpareTime, nowMs: number): boolean {
     const { isMaster } = this.#queue.replica
@@ -128,16 +128,14 @@ export class WriteProposer implements ProgramProposer {
     this.#steps = this.#steps.filter(({ isOver }) => !isOver())
   }
 
-  /** Removes and returns the writes that are not in the log yet. The caller has to answer them. */
+  /** Removes and returns the writes that are not in the log yet. The caller has to settle them. */
   takeWaiting(): readonly PendingWrite[] {
     const writes = this.#writes.concat(this.#blocks.splice(0))
     this.#writes = []
     return writes
   }
 
-  /**
-   * Proposes the waiting writes, in as few log entries as possible. Refuses them if the replica is not the master.
-   */
+  /** Proposes the waiting writes, in as few log entries as possible. Rejects them if the replica is not the master. */
   submit(nowMs: number): void {
     const { replica } = this.#queue
     if (this.programs.dueCount > 0 && replica.isMaster) {
@@ -213,7 +211,10 @@ export class WriteProposer implements ProgramProposer {
     return used > 0
   }
 
-  /** Answers a write that gets no place in the entry, or lets it wait for the result of its earlier place. */
+  /**
+   * Settles a write that is not admitted to the entry. A duplicate may instead wait for the result of its earlier
+   * attempt.
+   */
   keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void {
     if (admission.kind === 'refuse') work.settle(failed(admission.code, admission.reason))
     else if (admission.kind === 'unreadable')
@@ -228,7 +229,7 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end.
+   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to expire.
    * @param needed the time with which such a write was accepted. It is not read again, because it may have become
    * unknown since
    */
@@ -286,7 +287,7 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * Called when the mastership has ended. Gives this answer to all writes that are in the log and have no result yet.
+   * Called when the mastership has ended. Gives this result to all writes that are in the log and have no result yet.
    */
   settleProposed(answer: RequestResult): void {
     this.admission.mastershipEnded()

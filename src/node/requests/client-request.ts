@@ -31,26 +31,26 @@ export type GatewayAnswer = KvAnswer | CommandAnswer | QueryAnswer | ProgramAnsw
 /** Requests with one bucket and timeout that are sent as one write (`DESIGN.md`, "Batched programs"). */
 export interface BatchedPrograms {
   readonly members: readonly ClientRequest[]
-  /** Makes the write of the members that are not done. */
+  /** Builds the combined write of the requests that are not done. */
   build(): LoggedWrite
 }
 
-/** What is asked: a `write`, a `query`, or else a plain get of `key`. */
+/** The content of a request: a `write`, a `query`, or else a plain get of `key`. */
 export type RequestContent = Pick<ClientRequest, 'key' | 'bucket' | 'write' | 'query' | 'consistency'>
 
 /** What a request needs from the gateway, which routes it. */
 export interface RequestOwner {
   readonly self: PeerId
   readonly generation: Generation
-  /** The lowest sequence number among the gateway's unanswered writes. */
+  /** The lowest sequence number among the gateway's pending writes. */
   readonly floor: number
-  /** A replica on this or another node has answered. */
+  /** A replica on this or another node has responded. */
   settled(request: ClientRequest, result: RequestResult): void
 }
 
-/** Is told how a request is routed. `RequestTracer` implements this interface. */
+/** Observes how a request is routed. `RequestTracer` implements this interface. */
 export interface Tracer {
-  /** What the replica on another node has said in its response to the present attempt. */
+  /** The trace from the remote replica's response to the current attempt. */
   remote: ReplicaTrace | undefined
   /** An attempt begins, if there is a replica to try. */
   routing(): void
@@ -62,7 +62,7 @@ export interface RequestOptions extends Pick<StoreOptions, 'timeoutMs' | 'consis
   readonly tracer?: Tracer
 }
 
-/** A client's request in progress. It is answered exactly once. */
+/** A client's request in progress. It gets exactly one response. */
 export class ClientRequest implements PendingRead, PendingWrite {
   readonly key: Uint8Array
   readonly bucket: Bucket
@@ -75,7 +75,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
   write: LoggedWrite | undefined
   /** Set if this request sends the writes of others. */
   programBatch: BatchedPrograms | undefined
-  /** Set while another request sends this one's write. That one's stage then decides the outcome of a failure. */
+  /** Set while another request sends this one's write. That request's stage then decides the outcome of a failure. */
   batchedIn: ClientRequest | undefined
   readonly query: Query | undefined
   isTimeLogged = false
@@ -84,10 +84,10 @@ export class ClientRequest implements PendingRead, PendingWrite {
   readonly timeoutMs: number
   readonly sequence: number
   readonly answer: (answer: GatewayAnswer) => void
-  /** Undefined unless the client has asked how its answer comes about. */
+  /** Set if the client requested tracing. */
   tracer: Tracer | undefined
   requester: Requester | undefined
-  /** The epoch of the map by which `requester` was last judged. */
+  /** The epoch of the map by which `requester` was last checked. */
   epoch = 0
   /** See `Command.beganMs`. It may only change while no attempt can have reached a log. */
   beganMs: number | undefined
@@ -100,15 +100,15 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** The forwarded message's id and receiver. */
   id = 0
   target: PeerId | undefined
-  /** The stream on which it was sent. */
+  /** The stream on which the request was sent. */
   channel: RequestChannel = 'kv'
-  /** The stream on which `target` has first replied that the request does not wait there, if it has. */
+  /** The stream on which `target` has first replied that the request is not pending there, if it has. */
   absentOn: RequestChannel | undefined
   sentAtMs = 0
   /** The time at which the forwarded request is overdue (`ForwardedRequests.forEachOverdue`). */
   resendAtMs = 0
   /**
-   * While a forwarded read has no answer, this node checks from time to time whether large values are still arriving
+   * While a forwarded read has no response, this node checks from time to time whether large values are still arriving
    * from `target`. These are the byte counts (`Transport.arrivedValueBytes`) at the first and the latest check.
    */
   arrived: { readonly firstBytes: number; readonly lastBytes: number } | undefined
@@ -181,7 +181,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
     return this.batch > 0
   }
 
-  /** Whether it is the wait of a blocking command, which only a master takes. */
+  /** Whether the request is the wait of a blocking command, which only a master takes. */
   get isWait(): boolean {
     return this.query?.kind === 'wait'
   }
@@ -212,7 +212,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
   }
 }
 
-/** Converts a replica's answer into the answer for the client. */
+/** Converts a replica's result into the response for the client. */
 export function toAnswer(result: Exclude<RequestResult, { kind: 'failed' }>, request: ClientRequest): GatewayAnswer {
   switch (result.kind) {
     case 'value':

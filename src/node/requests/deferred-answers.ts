@@ -2,11 +2,11 @@ import type { Scheduler } from '../../ports/index.js'
 import type { Answered, Asked, RequestMeter } from './request-meter.js'
 
 /**
- * Defers answers to clients to the end of the turn: each answer is a system call, and disk and network work should
+ * Defers responses to clients to the end of the turn: each response is a system call, and disk and network work should
  * start first.
  */
 export class DeferredAnswers {
-  /** The requests of the present turn are timed from here. */
+  /** The requests of the current turn are timed from here. */
   arrivedMs = 0
   readonly #meter: RequestMeter
   #answers: Array<Answered & { readonly tell: (answer: never) => void }> = []
@@ -15,7 +15,7 @@ export class DeferredAnswers {
     this.#meter = meter
   }
 
-  /** Returns a callback that passes the answer to `asked` to `tell` once the turn is over. */
+  /** Wraps `tell` so that it receives the response to `asked` at the end of the turn. */
   deferred<Answer>(tell: (answer: Answer) => void, asked: Asked): (answer: Answer) => void {
     const { arrivedMs } = this
     return (answer) => {
@@ -23,7 +23,7 @@ export class DeferredAnswers {
     }
   }
 
-  /** To be called at the end of each turn. */
+  /** Delivers the deferred responses. To be called at the end of each turn. */
   deliver(
     { scheduler, stopwatch }: { readonly scheduler: Scheduler; readonly stopwatch?: () => number },
     nowMs: number

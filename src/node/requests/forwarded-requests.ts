@@ -7,8 +7,8 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ClientRequest } from './client-request.js'
 
 /**
- * A request without an answer for this many ms is named in inquiries. With a lower value, losses are found sooner, and
- * busy nodes are asked more.
+ * A request without a response for this many ms is named in inquiries. With a lower value, losses are found sooner, and
+ * busy nodes get more inquiries.
  */
 const INQUIRE_AFTER_MS = 400
 /**
@@ -18,31 +18,33 @@ const INQUIRE_AFTER_MS = 400
 const INQUIRE_EVERY_MS = 200
 /** A peer is silent if it has replied to no inquiry for this many ms, which is more than two rounds. */
 const SILENT_AFTER_MS = 500
-/** A forwarded request without an answer for this many ms is overdue. */
+/** A forwarded request without a response for this many ms is overdue. */
 const RESEND_AFTER_MS = 1000
-/** An overdue request that goes on waiting is checked again after this many ms. */
+/** An overdue request that keeps waiting is checked again after this many ms. */
 const STAY_MS = 100
 /**
- * A read without an answer is checked at intervals of this many ms. So the second check is the first one that can send
+ * A read without a response is checked at intervals of this many ms. So the second check is the first one that can send
  * it again.
  */
 const READ_CHECK_MS = RESEND_AFTER_MS / 2
 /**
  * A scan may wait for other scans and for the disk. So each attempt waits this many ms longer than the one before, and
- * is not repeated in vain.
+ * is not retried needlessly.
  */
 const SCAN_PATIENCE_MS = 1000
-/** Refused attempts count too, and there are hundreds while a partition has no master. */
+/**
+ * Caps a scan's backoff, because rejected attempts count too, and there are hundreds while a partition has no master.
+ */
 const SCAN_PATIENCE_MS_MAX = 5000
 /**
- * The most bytes that can arrive before an answer with a large value is complete: its sender's queue, and the frame
+ * The most bytes that can arrive before a response with a large value is complete: its sender's queue, and the frame
  * that was being sent.
  */
 const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.values.frameBytesMax
 /**
  * The assumed speed of a slow link (512 kbit/s). Before a request is sent again, it waits `RESEND_AFTER_MS` plus the
- * time that such a link needs for the values of all unanswered requests to its receiver. On a slow link, a request that
- * is sent again too early only makes the queue longer, until every answer is late.
+ * time that such a link needs for the values of all pending requests to its receiver. On a slow link, a request that is
+ * sent again too early only makes the queue longer, until every response is late.
  */
 const RESEND_BYTES_PER_MS = 64
 /**
@@ -79,8 +81,7 @@ export interface ReplicaLocations {
 }
 
 /**
- * The requests that this node has sent to other nodes and that have no answer yet, by message id (`DESIGN.md`,
- * "When a request is sent again").
+ * The requests that this node has sent to other nodes and that have no response yet, by message id (`DESIGN.md`, "Retries").
  */
 export class ForwardedRequests {
   /** In the order in which they were sent. */
@@ -113,7 +114,7 @@ export class ForwardedRequests {
   }
 
   /**
-   * Whether a request may be sent to the peer now. If not, it has to wait until other large writes have been answered.
+   * Whether a request may be sent to the peer now. If not, it has to wait until other large writes have completed.
    * Blocks may wait long at their master, so they get only half of the bytes.
    */
   admits({ bytes, write }: ClientRequest, peer: PeerId): boolean {
@@ -149,7 +150,7 @@ export class ForwardedRequests {
   }
 
   /**
-   * Asks the receivers of requests that have waited for a while whether they have them. To be called at least every
+   * Sends inquiries to check that long-pending requests are still at their receivers. To be called at least every
    * `INQUIRE_EVERY_MS`.
    */
   inquire(nowMs: number): void {
@@ -174,8 +175,8 @@ export class ForwardedRequests {
   }
 
   /**
-   * Takes a peer's reply that the requests with these ids do not wait there. A request is lost once that reply has come
-   * on each stream that its answer could have taken.
+   * Takes a peer's reply that the requests with these ids are not pending there. A request is lost once that reply has
+   * come on each stream that its response could have taken.
    * @returns the lost requests, which the caller has to remove
    */
   takeReply(from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): ReadonlySet<ClientRequest> {
@@ -192,7 +193,7 @@ export class ForwardedRequests {
 
   /**
    * Whether the node to which the request was forwarded is no longer the master, as far as this node's own replica
-   * knows. The former master may have stopped, and would then never answer.
+   * knows. The former master may have stopped, and would then never respond.
    */
   waitsAtFormerMaster(request: ClientRequest): boolean {
     const master = this.#masterOf(request)
@@ -219,8 +220,8 @@ export class ForwardedRequests {
   }
 
   /**
-   * Whether an overdue request goes on waiting: an inquiry would reveal its loss, and another attempt would only lead
-   * to the same node.
+   * Whether an overdue request keeps waiting: an inquiry would reveal its loss, and another attempt would only lead to
+   * the same node.
    */
   #stays(request: ClientRequest): boolean {
     const { target, write, bucket, partition, consistency, isDetour } = request
@@ -235,10 +236,10 @@ export class ForwardedRequests {
   }
 
   /**
-   * The size of a read's answer is not known in advance. If the read were sent again while its value is arriving, that
-   * value would be ignored, and the next one would have to wait behind it. So a read waits as long as large values keep
-   * arriving from its receiver, and its own may be among them.
-   * @returns whether the read should go on waiting
+   * The size of a read's response is not known in advance. If the read were sent again while its value is arriving,
+   * that value would be ignored, and the next one would have to wait behind it. So a read waits as long as large values
+   * keep arriving from its receiver, and its own may be among them.
+   * @returns whether the read should keep waiting
    */
   #checkArrivals(request: ClientRequest): boolean {
     const { target, arrived } = request

@@ -36,10 +36,10 @@ import { UnroutedRequests } from './unrouted-requests.js'
 import { IDS_PER_GENERATION, NO_KEY } from '../replicas/pending-request.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 
-/** How long a refused request waits before it is routed again, in ms, if the refusal named no other node to try. */
+/** How long a rejected request waits before it is routed again, in ms, if the rejection named no other node to try. */
 const RETRY_DELAY_MS = 20
 /**
- * How long a request waits before it is routed again, in ms, if the node that refused it is overloaded or has a full
+ * How long a request waits before it is routed again, in ms, if the node that rejected it is overloaded or has a full
  * disk. With a higher value, the client waits longer than necessary. With a lower one, repeated requests add to the
  * load.
  */
@@ -52,7 +52,7 @@ const OVERLOAD_RETRY_DELAY_MS = 100
 const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two attempts to reach a master through another node. */
 const DETOUR_EVERY_MS = 1000
-/** A request whose client has left is still redirected, or waits behind large values, up to this age in ms. */
+/** A request whose client has disconnected is still redirected, or waits behind large values, up to this age in ms. */
 const LEFT_AGE_MS_MAX = 1000
 /** At most this many peers are remembered as unreachable. No cluster has that many members. */
 const UNREACHED_MAX = 1024
@@ -60,7 +60,7 @@ const UNREACHED_MAX = 1024
 const CHECK_EVERY_MS = 100
 
 /**
- * Each time a node starts (a new generation), it uses a different range of request ids, so that it ignores answers to
+ * Each time a node starts (a new generation), it uses a different range of request ids, so that it ignores responses to
  * requests from before the restart. The ranges repeat after `ID_GENERATIONS` starts.
  */
 const ID_GENERATIONS = 2 ** 20
@@ -74,7 +74,7 @@ interface GatewayOptions {
 
 /**
  * Takes clients' requests and routes each to a replica of its key's partition, here or one hop away. A request is
- * routed again when masterships or connections change, and is always answered by its deadline. A write keeps its
+ * routed again when masterships or connections change, and is always completed by its deadline. A write keeps its
  * sequence number through all attempts, so that it is applied at most once (`src/core/kv/DESIGN.md`, "At most once").
  */
 export class Gateway implements RequestOwner {
@@ -85,9 +85,9 @@ export class Gateway implements RequestOwner {
   readonly #deadlines = new Deadlines<ClientRequest>()
   readonly #writes = new SequenceWindow<ClientRequest>()
   readonly #forwarded: ForwardedRequests
-  /** The waiting requests that have a requester. One call of a client may make many: a batch, a scan or a count. */
+  /** Each client's quota of waiting requests. One call of a client may make many: a batch, a scan or a count. */
   readonly #shares: Budget
-  /** For each partition without a replica here, the peer that last answered a request or was named as the master. */
+  /** For each partition without a replica here, the peer that last served a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
    * If the replica on this node knows no master, a request first waits in case an election is in progress, and is then
@@ -100,11 +100,11 @@ export class Gateway implements RequestOwner {
    * attempt.
    */
   readonly #unreached = new Set<PeerId>()
-  /** Requests that have to be routed in the next turn (pass of the node's main loop). */
+  /** Requests that have to be routed in the next turn. */
   #idle: ClientRequest[] = []
   readonly #unrouted: UnroutedRequests<ClientRequest>
   #nextId: number
-  /** What `#beganMs` adds to the monotonic time. It never falls. */
+  /** The offset that `#beganMs` adds to the monotonic time. It never decreases. */
   #beganOffsetMs = -Infinity
   #nowMs: number
   #checkAtMs: number
@@ -138,7 +138,7 @@ export class Gateway implements RequestOwner {
     return this.#options.generation
   }
 
-  /** The lowest sequence number of a write that is not answered yet. */
+  /** The lowest sequence number of a write that is not completed yet. */
   get floor(): number {
     return this.#writes.floor
   }
@@ -179,7 +179,7 @@ export class Gateway implements RequestOwner {
     return this.#rerouted
   }
 
-  /** The peer that last answered for a partition without a replica here, or was named as its master. */
+  /** The peer that last responded for a partition without a replica here, or was named as its master. */
   masterHint(partition: PartitionId): PeerId | undefined {
     return this.#hints.get(partition)
   }
@@ -189,12 +189,12 @@ export class Gateway implements RequestOwner {
     return this.#nextId++
   }
 
-  /** Counts reads that `NearbyReads` has answered. */
+  /** Counts reads that `NearbyReads` has served. */
   answeredNearby(count: number): void {
     this.#answered += count
   }
 
-  /** Refuses new requests from now on; those in progress continue. */
+  /** Rejects new requests from now on; those in progress continue. */
   close(): void {
     this.#closed = true
   }
@@ -238,8 +238,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Has a replica of the partition that has `bucket` answer a query. May be called at any point of a turn.
-   * @returns the request, for `withdraw`, unless it was refused at once
+   * Sends a query to a replica of the partition that has `bucket`. May be called at any point of a turn.
+   * @returns the request, for `withdraw`, unless it was rejected at once
    */
   query<Asked extends Query>(
     bucket: Bucket,
@@ -325,7 +325,7 @@ export class Gateway implements RequestOwner {
     return liveCount > 0
   }
 
-  /** @param tell is only called with a failure, or with the kind of answer that fits the request (`answers`) */
+  /** @param tell is only called with a failure, or with the kind of response that fits the request (`answers`) */
   #admit(
     content: RequestContent,
     { timeoutMs, tracer, requester }: RequestOptions,
@@ -362,7 +362,8 @@ export class Gateway implements RequestOwner {
 
   /**
    * The `Command.beganMs` of a new write: the cluster's time, unless a partition has forgotten later writes. Any number
-   * is safe. But one that is too high would, once forgotten, cost other nodes a second attempt, so a guess is not used.
+   * is safe. But a number that is too high would, once forgotten, cost other nodes a second attempt, so a guess is not
+   * used.
    */
   #beganMs(nowMs: number): number {
     const { time } = this.#node
@@ -415,8 +416,9 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Ends an idle request if its client has left (`Requester.hasLeft`), unless it is young and has met no failure.
-   * @param hasFailed whether it has found no master, or an attempt has got no answer
+   * Ends an idle request if its client has disconnected (`Requester.hasLeft`), unless it is recent and has not failed
+   * yet.
+   * @param hasFailed whether it has found no master, or an attempt has got no response
    */
   #dropIfLeft(request: ClientRequest, hasFailed: boolean): void {
     if (request.programBatch !== undefined && request.stage === 'idle')
@@ -426,7 +428,7 @@ export class Gateway implements RequestOwner {
     if (hasFailed || ageMs >= LEFT_AGE_MS_MAX) this.#giveUp(request, 'the client closed its connection')
   }
 
-  /** Judges a request's client by the present map, and ends the request if its credential no longer counts. */
+  /** Checks a request's client against the current map, and fails the request if its credential is no longer valid. */
   #hasLapsed(request: ClientRequest): boolean {
     const detail = request.requester?.lapse?.()
     request.epoch = this.#node.cluster.epoch
@@ -509,9 +511,9 @@ export class Gateway implements RequestOwner {
 
   /**
    * Chooses a peer for a request whose partition has no replica on this node. The first choice is the peer that last
-   * answered or was named as the master, even if the map no longer places the partition there. If that peer is unknown,
-   * disconnected or has just failed this request, the connected replicas are tried in turn. If none is connected, all
-   * replicas are tried in turn.
+   * responded or was named as the master, even if the map no longer places the partition there. If that peer is
+   * unknown, disconnected or has just failed this request, the connected replicas are tried in turn. If none is
+   * connected, all replicas are tried in turn.
    */
   #pick(request: ClientRequest): PeerId | undefined {
     const hint = this.#hints.get(request.partition)
@@ -589,14 +591,14 @@ export class Gateway implements RequestOwner {
     this.#forwarded.inquire(nowMs)
   }
 
-  /** A peer's reply to an inquiry: the requests with these ids do not wait there. */
+  /** A peer's reply to an inquiry: the requests with these ids are not pending there. */
   inquiryReply(from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): void {
     for (const request of this.#forwarded.takeReply(from, channel, ids, nowMs))
       this.#abandon(request, 'the request or its answer was lost')
   }
 
   /**
-   * Stops waiting for the answer to a forwarded request, and routes the request again. Whether the abandoned attempt
+   * Stops waiting for the response to a forwarded request, and routes the request again. Whether the abandoned attempt
    * took effect is unknown.
    */
   #abandon(request: ClientRequest, reason: string): void {
@@ -626,10 +628,10 @@ export class Gateway implements RequestOwner {
     this.#unreached.add(peer)
   }
 
-  /** A peer's answer to a forwarded request. */
+  /** A peer's response to a forwarded request. */
   response(from: PeerId, response: KvResponseMessage): void {
     const request = this.#forwarded.get(response.id)
-    // The request was answered in the meantime, or was never sent to this peer.
+    // The request was completed in the meantime, or was never sent to this peer.
     if (request === undefined || request.target !== from || !answers(response, request)) return
     this.#forwarded.delete(request)
     if (response.kind !== 'failed') remember(this.#hints, request.partition, from)
@@ -639,7 +641,7 @@ export class Gateway implements RequestOwner {
     this.settled(request, response)
   }
 
-  /** A replica on this or another node has answered. */
+  /** A replica on this or another node has responded. */
   settled(request: ClientRequest, result: RequestResult): void {
     if (request.stage === 'done') return
     if (result.kind === 'failed') this.#refused(request, result)
@@ -715,8 +717,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * The master cannot tell whether it has applied a write that began so early. Unless an attempt may have reached a
-   * log, the write begins anew.
+   * Handles a write that began so early that the master cannot tell whether it was applied. Unless an attempt may have
+   * reached a log, the write begins anew.
    */
   #forgotten(request: ClientRequest, forgottenMs: number, reason: string): void {
     const masterMs = forgottenMs + sessionKeptMsOf(this.#node.options.tuning)

@@ -48,7 +48,8 @@ export class NearbyReads {
   ended(readCount: number): void {
     this.#gateway.answeredNearby(readCount)
     if (--this.#openCount > 0) return
-    // If the client's rights have ended meanwhile, all keys are left out, and the usual way refuses them.
+    // If the client's permissions have been revoked meanwhile, all keys are left out, and the regular path rejects
+    // them.
     this.#answer(this.request.requester?.lapse?.() === undefined ? this.values : this.values.fill(undefined))
   }
 }
@@ -63,7 +64,7 @@ class Group implements PendingRead {
   readonly key = NO_KEY
   readonly bucket: Bucket
   readonly deadlineMs: number
-  /** Where its keys are in the request. */
+  /** The indexes of this partition's keys in the request. */
   readonly places: number[]
   readonly #reads: NearbyReads
 

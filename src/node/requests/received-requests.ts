@@ -16,7 +16,7 @@ import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pendi
 
 /**
  * The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further
- * requests are refused.
+ * requests are rejected.
  */
 const REMOTE_REQUESTS_FACTOR = 4
 
@@ -30,12 +30,12 @@ interface Held {
   answer(query: HeldQuery, settle: (result: RequestResult) => void): void
 }
 
-/** Answers the requests that other nodes forward to the replicas on this node. */
+/** Serves the requests that other nodes forward to the replicas on this node. */
 export class ReceivedRequests {
   readonly #node: ClusterContext
   readonly #places: Places
   readonly #held: Held
-  /** How many forwarded requests may wait at once; further ones are refused. */
+  /** How many forwarded requests may wait at once; further ones are rejected. */
   readonly requestsMax: number
   /**
    * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin
@@ -60,21 +60,20 @@ export class ReceivedRequests {
   }
 
   /**
-   * Gives up on relayed writes that the master has not answered in time. If `master` is given, that peer can no longer
-   * be reached, and all writes that were relayed to it are given up too. Any of them might still be
-   * applied later.
+   * Aborts relayed writes that the master has not responded to in time. If `master` is given, that peer can no longer
+   * be reached, and all writes that were relayed to it are aborted too. Any of them might still be applied later.
    */
   giveUp(nowMs: number, master?: PeerId): void {
     this.#relayed.tick(nowMs, ({ peer }) => peer === master)
   }
 
-  /** Number of forwarded requests that have no answer yet. */
+  /** Number of forwarded requests that have no response yet. */
   get waiting(): number {
     return this.#waiting.count
   }
 
   /**
-   * Tells a peer which of these requests do not wait here. Their answers may be on either stream, so such a reply
+   * Tells a peer which of these requests are not pending here. Their responses may be on either stream, so such a reply
    * follows them on both.
    */
   inquiry(from: PeerId, ids: readonly number[]): void {
@@ -130,8 +129,8 @@ export class ReceivedRequests {
         settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
         return
       }
-      // A sender that cannot reach the master asks this node to relay the write there. It asks by putting its own id in
-      // `request.origin`, instead of leaving that field unset.
+      // A sender that cannot reach the master requests a relay by putting its own id in `request.origin`, instead of
+      // leaving that field unset.
       if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== undefined) {
         const master = this.#node.cluster.peerOf(queue.replica.master)
         if (master !== undefined) {
@@ -167,7 +166,7 @@ export class ReceivedRequests {
   }
 
   #relay(request: KvRequestMessage, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
-    // The sender's right to write was judged by this node's map, which may lack its revocation.
+    // The sender's write permission was checked against this node's map, which may lack its revocation.
     const epoch = toEpoch(Math.min(request.epoch, this.#node.cluster.epoch))
     const attempt = (id: number): void => {
       this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id, epoch } })
@@ -188,8 +187,8 @@ export class ReceivedRequests {
 }
 
 /**
- * The bucket that a request is about. Undefined for a transaction that no correct node sends: its keys lie apart, or it
- * is a query but writes.
+ * The bucket that a request is about. Undefined for a transaction that no correct node sends: its keys are in different
+ * buckets, or it is a query but writes.
  */
 function requestBucket(request: KvRequestMessage): Bucket | undefined {
   if (request.op === 'get') return bucketOf(request.key)

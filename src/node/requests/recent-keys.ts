@@ -38,7 +38,7 @@ class Period {
   }
 }
 
-/** Names a key of a database in a map. It is a copy, so it keeps no request's bytes in memory. */
+/** A `Map` key for a database and key. The string is a copy, so it keeps no request's bytes in memory. */
 export const keyId = (database: number, key: Uint8Array): string =>
   String.fromCharCode(database) + Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
 const keyOf = (id: string): { database: number; key: Uint8Array } => ({
@@ -83,12 +83,12 @@ export class RecentKeys {
     return this.#period.slowFloorMs
   }
 
-  /** A request that was sampled out of `weight` requests. */
+  /** Records a request that was sampled out of `weight` requests. */
   sampled(database: number, key: Uint8Array, ms: number, weight: number): void {
     const period = this.#period
     const id = keyId(database, key)
     const count = period.counts.get(id)
-    // The first sample stands only for itself. Otherwise each key of a uniform load would seem to have been asked
+    // The first sample stands only for itself. Otherwise each key of a uniform load would seem to have been requested
     // `weight` times.
     period.counts.set(id, count === undefined ? 1 : count + weight)
     if (period.counts.size === COUNTED_KEYS_MAX)
@@ -96,7 +96,7 @@ export class RecentKeys {
     addLoad(period.loads, bucketOf(key, database), weight, weight * ms, ms)
   }
 
-  /** A request that may be among the slowest. */
+  /** Records a request that may be among the slowest. */
   slow(database: number, key: Uint8Array, ms: number, isWrite: boolean): void {
     const period = this.#period
     const id = keyId(database, key)

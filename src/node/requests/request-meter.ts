@@ -43,7 +43,7 @@ export interface Answered {
 class Tally {
   readonly kind: RequestKind
   readonly isWrite: boolean
-  /** In the order of `REQUEST_OUTCOMES`. */
+  /** Request counts by outcome, in the order of `REQUEST_OUTCOMES`. */
   readonly outcomes = REQUEST_OUTCOMES.map(() => 0)
   readonly latencyMs = new Histogram(LATENCY_BOUNDS_MS)
 
@@ -69,7 +69,7 @@ const [OK, CONFLICT, INVALID, OVERLOADED] = (['ok', 'conflict', 'invalid', 'over
   REQUEST_OUTCOMES.indexOf(outcome)
 ) as [number, number, number, number]
 
-/** Any other error is the request's fault. */
+/** Maps error codes to outcomes. Any other code counts as a client error. */
 const FAILURES: Partial<Record<KvErrorCode, RequestOutcome>> = {
   overloaded: 'overloaded',
   no_quorum: 'unavailable',
@@ -93,12 +93,12 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
   counts.slice(0, counts.findLastIndex((count) => count > 0) + 1)
 
 /**
- * Measures the requests of this node's clients, whichever way they came (`DESIGN.md`, "Measuring requests"). It sees
- * the answers of a turn together. A request costs a few additions, and only a sampled one or the slowest of its turn
- * has its key looked at.
+ * Measures the requests of this node's clients, from all front ends (`DESIGN.md`, "Measuring requests"). It sees the
+ * responses of a turn together. A request costs a few additions, and only a sampled one or the slowest of its turn has
+ * its key examined.
  */
 export class RequestMeter {
-  /** The keys of the blocks that were answered since the start, by what became of them. */
+  /** The keys of all blocks completed since startup, counted by outcome. */
   readonly blockKeys = { written: 0, kept: 0, expired: 0, deleted: 0 }
   readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new Tally(kind)])) as Readonly<
     Record<RequestKind, Tally>
@@ -112,7 +112,7 @@ export class RequestMeter {
   /** The next sample is the last of `#gap` keys, of which `#untilSample` are still to come. */
   #gap = 1
   #untilSample = 1
-  /** Of the answer that is being counted: its latency, the place of that in the histograms, and its outcome. */
+  /** The latency, histogram index and outcome of the response that is being counted. */
   #ms = 0
   #place = 0
   #outcome = OK
@@ -125,12 +125,12 @@ export class RequestMeter {
     this.#keys = new RecentKeys(nowMs)
   }
 
-  /** Since the start. */
+  /** The totals for each kind of request since startup. */
   get tallies(): ReadonlyArray<Pick<Tally, 'kind' | 'outcomes' | 'latencyMs'>> {
     return Object.values(this.#tallies)
   }
 
-  /** Counts the answers of one turn, which leave at `nowMs`. */
+  /** Counts the responses of one turn, which leave at `nowMs`. */
   record(answers: readonly Answered[], nowMs: number): void {
     this.#advance(nowMs)
     const tallies = this.#tallies
@@ -178,7 +178,7 @@ export class RequestMeter {
     this.#countBefore = number === this.#second.number + 1 ? this.#second.count : 0
     this.#second = new Second(number)
     this.#seconds = [...this.#seconds.filter((second) => second.number >= number - RATE_SECONDS), this.#second]
-    // A gap that was chosen under load would hide the first requests of a quiet time.
+    // Reset the sampling gap: one chosen under load would miss the first requests of a quiet period.
     if (this.#countBefore < SAMPLES_PER_SECOND) this.#gap = this.#untilSample = 1
   }
 
@@ -190,7 +190,7 @@ export class RequestMeter {
   }
 
   /**
-   * The Redis front end joins pipelined commands into one transaction, so it is the operations that correspond to
+   * The Redis front end batches pipelined commands into one transaction, so it is the operations that correspond to
    * clients' requests.
    */
   #transaction({ database, checks, operations }: Transaction): void {
@@ -198,7 +198,10 @@ export class RequestMeter {
     if (operations.length === 0) for (const { key } of checks) this.#key(this.#tallies.get, database, key)
   }
 
-  /** The steps from a stop on are sent again, and counted then. A step stands for its first key. */
+  /**
+   * Counts a program's steps, each under its first key. If the program stopped early, the remaining steps are counted
+   * when they are resent.
+   */
   #program({ database, steps }: ProgramRequest, answer: ProgramAnswer): void {
     const tally = this.#tallies[hasWrites(steps) ? 'program' : 'read_program']
     if (answer.kind === 'failed') return this.#count(tally, steps.length)
@@ -206,7 +209,7 @@ export class RequestMeter {
       const { commands, isTransaction } = steps[at] as ProgramRequest['steps'][number]
       this.#outcome = reply.startsWith('-') ? INVALID : isTransaction && /^(\*-|_)/.test(reply) ? CONFLICT : OK
       this.#count(tally, 1)
-      // Finding the key takes work, so it is done only if the key will be looked at.
+      // Finding the key takes work, so it is done only if the key will be examined.
       if (this.#untilSample > 1 && this.#ms <= this.#slowest.ms) this.#untilSample--
       else {
         const [key] = keysOfCommand(commands[0] ?? [])
@@ -215,7 +218,7 @@ export class RequestMeter {
     }
   }
 
-  /** Waiting is no latency, and a client that leaves meanwhile is no failure. */
+  /** Counts a blocking command. Its wait does not count as latency, nor a client's disconnect as a failure. */
   #blocking(answer: ProgramAnswer): void {
     if (answer.kind === 'failed' && answer.detail.code === 'stopping') return
     const { outcomes } = this.#tallies.blocking
@@ -223,7 +226,7 @@ export class RequestMeter {
     outcomes[outcome] = (outcomes[outcome] as number) + 1
   }
 
-  /** Blocks give way, so their latency is left out of the recent figures, which say how clients are served. */
+  /** Blocks are throttled, so their latency is left out of the recent figures, which say how clients are served. */
   #block(answer: BlockAnswer): void {
     const { outcomes, latencyMs } = this.#tallies.block
     outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + 1
@@ -232,7 +235,7 @@ export class RequestMeter {
       for (const name of ['written', 'kept', 'expired', 'deleted'] as const) this.blockKeys[name] += answer[name]
   }
 
-  /** A key that was left out is asked again the usual way, and counted then. */
+  /** Counts local reads. A key that was left out is retried on the regular path, and counted then. */
   #nearby({ database, keys }: NearbyRequest, values: readonly NearbyValue[]): void {
     let count = 0
     for (let at = 0; at < values.length; at++) {
@@ -269,7 +272,7 @@ export class RequestMeter {
     }
     if (--this.#untilSample > 0) return
     this.#keys.sampled(database, key, this.#ms, this.#gap)
-    // The gaps are random, because a fixed one would always meet the same key of a client that goes round a few.
+    // The gaps are random, because a fixed one would always sample the same key of a client that cycles through a few.
     const meanGap = Math.max(1, Math.floor(Math.max(this.#countBefore, this.#second.count) / SAMPLES_PER_SECOND))
     this.#gap = this.#untilSample = 1 + this.#random.below(2 * meanGap - 1)
   }

@@ -9,10 +9,10 @@ import type { ClientRequest, Tracer } from './client-request.js'
 /** Of a request that is routed again and again, only this many of the last hops are kept. */
 const HOP_COUNT_MAX = 8
 
-/** What a replica knows at the moment at which it answers a request that has been at its node for `ms`. */
+/** Builds a replica's trace when it responds to a request that has been at its node for `ms`. */
 export function traceOf({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms: number): ReplicaTrace {
   const { term, leader, commitIndex, durableIndex, followers, configuration } = group
-  // A write that is answered is committed, so a log that reaches the commit index has it.
+  // An acknowledged write is committed, so a log that reaches the commit index has it.
   const holders =
     followers.filter(({ isLearner, matchIndex }) => !isLearner && matchIndex >= commitIndex).length +
     (group.isVoter && durableIndex >= commitIndex ? 1 : 0)
@@ -27,8 +27,8 @@ export function traceOf({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms:
 }
 
 /**
- * Records the way of one request whose client has asked for it. Its clock is that of the turns, so a hop that ends
- * within its turn takes 0 ms.
+ * Records the hops of one request whose client requested tracing. It uses turn times, so a hop that ends within its
+ * turn takes 0 ms.
  */
 export class RequestTracer implements Tracer {
   readonly #node: ClusterContext

@@ -20,9 +20,9 @@ export interface BatchedRequest {
 }
 
 /**
- * Gives the requests of a node's clients one cadence for all partitions (`DESIGN.md`, "One cadence for all
- * partitions"). New requests wait while the previous batch is in flight, and are then routed in one turn, so that they
- * share frames and fsyncs on every node.
+ * Batches the requests of a node's clients across all partitions (`DESIGN.md`, "Batching across partitions"). New
+ * requests wait while the previous batch is in flight, and are then routed in one turn, so that they share frames and
+ * fsyncs on every node.
  */
 export class RoutingBatcher<Request extends BatchedRequest> {
   readonly #returnMsMax: number

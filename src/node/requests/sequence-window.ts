@@ -5,7 +5,10 @@ import { assert } from '../../base/index.js'
  * buffer is copied more often while it grows.
  */
 const INITIAL_SIZE = 256
-/** While one write waits for a master, millions of later ones can come and go. The ring does not grow with them. */
+/**
+ * The ring's maximum capacity. While one write waits for a master, millions of later ones can come and go. The ring
+ * does not grow with them.
+ */
 const SIZE_MAX = 65_536
 
 /**

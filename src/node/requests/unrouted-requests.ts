@@ -9,7 +9,7 @@ import type { PartitionId } from '../../base/index.js'
 const CHECKS_PER_MS = 64
 
 /**
- * Once unrouted requests make up this share of the node's request limit, a new request is refused if its partition
+ * Once unrouted requests make up this share of the node's request limit, a new request is rejected if its partition
  * already has unrouted requests. The rest of the limit is reserved for partitions that have a master.
  */
 const SHARE_MAX = 7 / 8
@@ -25,7 +25,7 @@ export interface Unrouted {
   readonly detourAtMs: number
   /**
    * Whether the request is only waiting for other large values to be sent. Its partition has a master, so other
-   * requests for it are not refused.
+   * requests for it are not rejected.
    */
   readonly isHeldBack: boolean
 }
@@ -84,7 +84,7 @@ export class UnroutedRequests<Request extends Unrouted> {
   }
 
   /**
-   * Whether a new request for this partition has to be refused.
+   * Whether a new request for this partition has to be rejected.
    * @param placeCount how many requests the node accepts at once
    */
   refuses(partition: PartitionId, placeCount: number): boolean {

@@ -2,11 +2,11 @@ import type { PeerId } from '../../base/index.js'
 
 /**
  * The senders and ids of the requests that wait at this node. Every forwarded request is added and removed, and lookups
- * are rare. So these are arrays whose slots are used again, which needs no hashing. They are as long as the most
+ * are rare. So these are arrays whose elements are reused, which needs no hashing. They are as long as the most
  * requests that have waited at once.
  */
 export class WaitingIds {
-  /** Undefined in a free slot. */
+  /** The sender of each request. Undefined at a free index. */
   readonly #peers: Array<PeerId | undefined> = []
   readonly #ids: number[] = []
   readonly #freeSlots: number[] = []
@@ -15,7 +15,7 @@ export class WaitingIds {
     return this.#ids.length - this.#freeSlots.length
   }
 
-  /** @returns the slot, which has to be passed to `remove` once */
+  /** @returns the array index, which has to be passed to `remove` once */
   add(peer: PeerId, id: number): number {
     const slot = this.#freeSlots.pop() ?? this.#ids.length
     this.#peers[slot] = peer
@@ -28,7 +28,7 @@ export class WaitingIds {
     this.#freeSlots.push(slot)
   }
 
-  /** Those of `ids` under which no request of the peer waits. */
+  /** Returns the `ids` that belong to no pending request of the peer. */
   absent(peer: PeerId, ids: readonly number[]): number[] {
     const absent = new Set(ids)
     for (let slot = 0; slot < this.#ids.length; slot++)

@@ -34,7 +34,7 @@ export function hashRecords(hasher: Hasher, records: readonly BucketRecord[]): v
   flush()
 }
 
-/** Ends a bucket's hash with what the replica knows about it in memory. @returns hex */
+/** Finalizes a bucket's hash with the replica's in-memory metadata for the bucket. @returns the hash in hex */
 export function finishHash(hasher: Hasher, facts: string): string {
   hasher.update(Buffer.from(facts))
   return Buffer.from(hasher.digest()).toString('hex', 0, BUCKET_HASH_SIZE_BYTES)

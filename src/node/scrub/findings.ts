@@ -11,13 +11,13 @@ const LOST = 'no replica has a good copy'
 /** A reason is cut to this many characters, so that the longest list fits into a frame. */
 const REASON_LENGTH_MAX = 160
 
-/** The newest things that the scrubber of this process has found, for `gokeydb scrub`. */
+/** The most recent findings of this process's scrubber, for `gokeydb scrub`. */
 export class Findings {
   readonly #node: NodeContext
   readonly #ledger: Ledger
-  /** Oldest first. */
+  /** The findings, oldest first. */
   readonly #found = new Map<string, { readonly finding: ScrubFinding; readonly atMs: number }>()
-  /** How many were dropped for lack of room, and when the newest of them was found. */
+  /** How many findings were dropped for lack of room, and when the newest of them was found. */
   #dropped = { count: 0, atMs: -Infinity }
 
   constructor(node: NodeContext, ledger: Ledger) {
@@ -29,7 +29,7 @@ export class Findings {
   add({ kind, state, bucket, record, reason }: ScrubFinding): void {
     const name = nameOf(kind, bucket, record) + (bucket === undefined ? reason : '')
     this.#found.delete(name)
-    if (state === 'lost') return // `Repairs` knows whether it still is
+    if (state === 'lost') return // `Repairs` tracks lost records
     // The key is copied, because it is a view of all that was read with it.
     const key = record && Uint8Array.from(record.subarray(0, SCRUB_RECORD_SIZE_BYTES_MAX))
     const finding = { kind, state, bucket, record: key, reason: reason.slice(0, REASON_LENGTH_MAX) }

@@ -6,16 +6,19 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { decodeHashes, NO_VOTE, OUTCOME, outcomesOf, sourcesFor } from './verdict.js'
 
-/** A replica that reads says so every second. After this many ms of silence, no verdict waits for it. */
+/**
+ * A replica sends a keep-alive every second while it reads. After this many ms of silence, the comparison stops waiting
+ * for it.
+ */
 const SILENCE_MS = 3000
-/** Nor does one wait for a slow replica for longer than this many ms, plus three times what the fastest one took. */
+/** A comparison waits for a slow replica for at most this many ms, plus three times what the fastest replica took. */
 const PATIENCE_MS = 30_000
-/** A comparison is kept for this many ms after its last message, so that a late vote is still judged. */
+/** A comparison is kept for this many ms after its last message, so that a late vote is still evaluated. */
 const KEPT_MS = 30_000
-/** Beyond this many, the comparison that has had no message for longest is forgotten. */
+/** The maximum number of tracked comparisons. Beyond it, the least recently active one is evicted. */
 const COMPARISONS_MAX = 256
 
-/** Names a comparison: the position of its entry. */
+/** Identifies a comparison by the position of its log entry. */
 export interface ComparisonId {
   readonly partition: PartitionId
   readonly term: Term
@@ -35,10 +38,13 @@ interface Comparison {
   keptUntilMs: number
 }
 
-/** The master's part: logs comparisons, gathers the replicas' hashes, and tells each replica how its copy has fared. */
+/**
+ * The master's side of a consistency check: logs comparisons, collects the replicas' hashes, and sends each replica its
+ * result.
+ */
 export class Judge {
   readonly #node: ClusterContext
-  /** In the order of their last messages. */
+  /** The comparisons, least recently active first. */
   readonly #comparisons = new Map<string, Comparison>()
   readonly #lastLogged = new WeakMap<RequestQueue, Omit<ComparisonId, 'partition'>>()
 
@@ -82,8 +88,9 @@ export class Judge {
   }
 
   /**
-   * Takes a vote. A verdict stays true if the mastership moves on, so this node still gives it then.
-   * @returns the answer for the member, and for those whose verdicts may have waited for this vote
+   * Records a replica's hashes (its vote). A verdict stays valid after a leadership change, so a former master still
+   * sends it.
+   * @returns the response for the member, and for those whose verdicts may have waited for this vote
    */
   vote(member: MemberId, vote: Omit<CompareVote, 'kind'>, nowMs: number): Array<[MemberId, CompareVerdict]> {
     const { partition, term, index } = vote

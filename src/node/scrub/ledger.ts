@@ -3,33 +3,35 @@ import type { BucketRange } from '../../base/index.js'
 import { decodeScrubMarks, encodeScrubMarks, SCRUB_MARK_COUNT, scrubKey } from '../../core/disk-format/index.js'
 import type { NodeContext } from '../context/node-context.js'
 
-/** The place in the ledger of all that is in no bucket. */
+/** The ledger index for all records that belong to no bucket. */
 export const OWN_RECORDS = BUCKET_COUNT
 
-/** The flags of a bucket. It has damage that no later reading has found repaired. */
+/** Bucket flag: the bucket has damage that no later scan has found repaired. */
 export const DAMAGED = 1
-/** It is well-formed, but differs from another copy, or from its own count. */
+/** Bucket flag: the bucket is well-formed, but differs from another replica, or from its own key count. */
 export const DIFFERS = 2
-/** With `DIFFERS`: a majority agrees on something else. */
+/** Bucket flag, set with `DIFFERS`: a majority of the replicas agrees on another hash. */
 export const OUTVOTED = 4
-/** It was last read without a majority to compare it with. */
+/** Bucket flag: the bucket was last read without a majority to compare it with. */
 export const UNCOMPARED = 8
-/** It has not been read since it arrived. */
+/** Bucket flag: the bucket has not been scrubbed since it arrived on this node. */
 export const UNREAD = 16
 
 /** Progress is stored at most this often, in ms. A restart repeats what was read since. */
 const STORE_EVERY_MS = 5000
 
 /**
- * For each bucket, when this node last read it, and what was wrong with it. Times are those of the turns. Only the
- * record on disk has the time of day, because no other clock survives a restart.
+ * For each bucket, when this node last read it, and what was wrong with it. Times are monotonic. Only the record on
+ * disk has wall-clock times, because no other clock survives a restart.
  */
 export class Ledger {
   readonly #node: NodeContext
-  /** NaN for a bucket without a copy here. */
+  /** When each bucket was last scrubbed. NaN for a bucket without a replica on this node. */
   readonly #readMs = new Float64Array(SCRUB_MARK_COUNT).fill(NaN)
   readonly #flags = new Uint8Array(SCRUB_MARK_COUNT)
-  /** A bucket is not read before this time, so that a fault that stays is not read all the time. It is not stored. */
+  /**
+   * A bucket is not read before this time, so that a persistent fault does not cause constant rescans. Not persisted.
+   */
   readonly retryMs = new Float64Array(SCRUB_MARK_COUNT).fill(-Infinity)
   #storedMs = -Infinity
   #storeAtMs = Infinity
@@ -41,7 +43,7 @@ export class Ledger {
     try {
       const timeMs = time.timeMs(turn.nowMs)
       for (const [at, mark] of decodeScrubMarks(boot.scrub).entries()) {
-        // A mark in the future counts as old, or a clock that was once wrong would put the scrub off.
+        // A timestamp in the future counts as old, or a clock that was once wrong would postpone the scrub.
         if (mark.timeMs !== 0) this.#readMs[at] = turn.nowMs - Math.abs(timeMs - mark.timeMs)
         this.#flags[at] = mark.flags
       }
@@ -81,14 +83,14 @@ export class Ledger {
     this.storeSoon(((before ^ after) & (DAMAGED | DIFFERS | OUTVOTED)) !== 0)
   }
 
-  /** A new copy was checked on its way here, so its period begins now. */
+  /** Records a bucket of a new replica. It was verified during the transfer, so its scrub period begins now. */
   arrived(at: number): void {
     this.#readMs[at] = this.#node.turn.nowMs
     this.#flags[at] = (this.#flags[at] as number) | UNREAD
     if (this.#node.options.tuning.scrubIntervalMs > 0) this.storeSoon()
   }
 
-  /** @param beganMs when the state was frozen that has now been read */
+  /** Records that a bucket was scrubbed. @param beganMs when the scanned state was frozen */
   read(at: number, beganMs: number): void {
     if (!(this.readMs(at) > beganMs)) this.#readMs[at] = beganMs
     this.set(at, UNREAD, 0)

@@ -36,11 +36,11 @@ function mendMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: s
       commit.put(key, encodeSides(sides.now))
       return true
     case 'peer':
-      commit.delete(key) // in case the peer is forgotten
+      commit.delete(key) // deleted first, in case the peer is no longer known
       events.memberMarked(meta.peer)
       return true
     case 'watched':
-      commit.delete(key) // it is written again while there are watches
+      commit.delete(key) // the record is rewritten while there are watches
       return true
     case 'history-label':
       watches.dropChunk(meta.sequence, reason)
@@ -56,16 +56,16 @@ function mendMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: s
     case 'session':
       if (meta.kind === 'session') replicas.queue(meta.partition)?.machine.storeSessionsAgain()
       return replicas.get(meta.partition)?.storeAgain() === true
-    case 'batch': // every batch has it
-    case 'scrub': // it is stored after each finding
-    case 'draft': // it is deleted with the draft, and a start does without it
+    case 'batch': // every batch rewrites this record
+    case 'scrub': // rewritten after each finding
+    case 'draft': // deleted with the draft, and not needed at startup
       return true
     default:
       return false
   }
 }
 
-/** Undefined if the key itself is damaged. */
+/** Parses a metadata key. Undefined if the key itself is damaged. */
 function parsed(key: Uint8Array): MetaKey | undefined {
   try {
     return parseMetaKey(key)

@@ -6,14 +6,14 @@ import { rangeAfter } from '../persistence/range-reader.js'
 import { COST, STEP_COST } from './pace.js'
 import type { Stepping } from './pace.js'
 
-/** `Scrubber` implements this interface. */
+/** The callbacks of an `OwnWalk`. `Scrubber` implements this interface. */
 export interface OwnWalkOwner {
   read(sizeBytes: number): void
   /** @param key a storage key, or undefined if a whole range cannot be read */
   ownDamaged(key: Uint8Array | undefined, reason: string): void
 }
 
-/** Reads all records that are in no bucket against their checksums: votes, logs, sessions, the map and the history. */
+/** Verifies the checksums of all records that are in no bucket: votes, logs, sessions, the map and the history. */
 export class OwnWalk implements Stepping {
   readonly isHurried = false
   readonly beganMs: number
@@ -33,7 +33,7 @@ export class OwnWalk implements Stepping {
 
   step(done: (cost: number) => void): void {
     const range = this.#ranges[0] as KeyRange
-    // Backwards, or it would never reach the end of a log that grows faster than the scrub reads.
+    // Read backwards. A forward scan would never reach the end of a log that grows faster than the scrub reads.
     const read = { ...range, reverse: true, countMax: STEP_COST / COST.record, bytesMax: STEP_COST, givesDamage: true }
     this.#node.ranges.readRaw(
       () => [read],

@@ -8,28 +8,31 @@ const KIB = 1024
  */
 export const COST = { record: KIB, read: 16 * KIB, entry: 256 * KIB } as const
 /**
- * What each further bucket of a step adds to `COST.read`. Small buckets get an iterator each, which under load passes
- * over many old versions of their few keys.
+ * What each further bucket of a step adds to `COST.read`. Small buckets get an iterator each, which under load skips
+ * many old versions of their few keys.
  */
 export const SMALL_BUCKET_COST = 48 * KIB
 /** The work of one step, which is done in one turn. A larger value blocks the main loop for longer. */
 export const STEP_COST = 256 * KIB
-/** The pace as multiples of `NodeTuning.scrubBytesPerSecond`. Hurried work on a node without clients has no limit. */
+/**
+ * The rate limits, as multiples of `NodeTuning.scrubBytesPerSecond`. Urgent work on a node without clients has no
+ * limit.
+ */
 const WITHOUT_CLIENTS_FACTOR = 4
 const HURRIED_FACTOR = 32
 
-/** Reading that is done in steps. */
+/** A scan that runs in throttled steps. */
 export interface Stepping {
   readonly isHurried: boolean
-  /** False once it has ended, or was given up. */
+  /** False once the scan has ended or was aborted. */
   readonly isOpen: boolean
   /** Calls `done` once, in a later turn, with what the step has cost. */
   step(done: (cost: number) => void): void
 }
 
-/** Does the steps of all readings of a node, one at a time. They take turns, and the hurried ones go first. */
+/** Throttles the scrub: runs the steps of a node's scans one at a time, round-robin, urgent scans first. */
 export class Pace {
-  /** Whether all readings count as hurried. */
+  /** Whether all scans count as urgent. */
   isHurried = false
   hasClients = false
   #readings: Stepping[] = []

@@ -16,25 +16,25 @@ import type { Reading, WalkOwner } from './walk.js'
 
 /** How often a replica sends its vote, or says that it is still reading, in ms. */
 const VOTE_EVERY_MS = 1000
-/** A replica that has read its buckets gives the verdict up after this many ms without an answer. */
+/** A replica that has read its buckets stops waiting for the verdict after this many ms without a response. */
 const ANSWER_MS_MAX = 4000
 /**
  * A node with this many passes takes no part in further comparisons, because each keeps a read view open. Its buckets
- * stay due, so it asks for them later.
+ * stay due, so it requests their comparison later.
  */
 const PASSES_MAX = 16
 
-/** `Scrubber` implements this interface. */
+/** The callbacks of `Passes`. `Scrubber` implements this interface. */
 export interface PassListener extends Omit<WalkOwner, 'walked'> {
-  /** A walk has read all its buckets. */
+  /** Called when a scan has read all its buckets. */
   walked(walk: Walk): void
-  /** @param verdict undefined if the walk was this node's own */
+  /** @param verdict the result of the comparison, or undefined for a local scan without one */
   judged(walk: Walk, verdict: CompareVerdict | undefined): void
   /** A pass is over, with or without a result. */
   ended(): void
 }
 
-/** A walk, and the comparison that it is for, if any. */
+/** A bucket scan, and the comparison that it is for, if any. */
 interface Pass {
   readonly walk: Walk
   readonly comparison: (ComparisonId & { readonly judge: MemberId }) | undefined
@@ -43,7 +43,8 @@ interface Pass {
 }
 
 /**
- * The passes that this node's replicas are in: each reads its buckets, and in a comparison votes until it is judged.
+ * Runs the scrub passes of this node's replicas. Each scans its buckets and, in a comparison, sends its hashes until
+ * the master returns a verdict.
  */
 export class Passes implements WalkOwner {
   readonly judge: Judge
@@ -74,7 +75,7 @@ export class Passes implements WalkOwner {
     return this.#open.size === 0 ? Infinity : this.#voteAtMs
   }
 
-  /** Asks a replica's master, which may be on this node, to log a comparison. */
+  /** Requests a comparison from a replica's master, which may be on this node. */
   ask({ replica }: RequestQueue, { range, isHurried }: Comparing): void {
     const { partition, master, group } = replica
     const wanted = { kind: 'compare-wanted', partition, range, appliedIndex: group.appliedIndex, isHurried } as const
@@ -95,7 +96,7 @@ export class Passes implements WalkOwner {
 
   /**
    * Reads buckets of a replica without a comparison.
-   * @param done gets undefined if the reading was interrupted
+   * @param done gets undefined if the scan was interrupted
    * @returns false if the disk cannot be read now. `done` is not called then
    */
   readAlone(queue: RequestQueue, range: BucketRange, isHurried: boolean, done?: Pass['done']): boolean {

@@ -11,13 +11,16 @@ import type { Passes } from './passes.js'
 
 /** One pass covers about this much work, or one bucket. With more, read views stay open for longer. */
 const PASS_COST = 4 * 1024 * 1024
-/** A node begins nothing while it is in this many passes. With two, it reads one while the other is being judged. */
+/**
+ * A node starts no scrub pass while this many are in progress. With two, it scans for one while the other awaits its
+ * verdict.
+ */
 const PASSES_WANTED = 2
 /** A request for a comparison counts as a pass for this many ms, and is repeated after twice as many. */
 const ASKING_MS = 500
 /** If no comparison begins within this many ms, which is enough for an election, a replica reads by itself. */
 const PATIENCE_MS = 5000
-/** It then waits this many ms before it asks the same master again. */
+/** A replica whose request for a comparison timed out waits this many ms before it retries with the same master. */
 const ALONE_MS = 60_000
 
 /** A replica that waits for a comparison. */
@@ -29,7 +32,7 @@ interface Wait {
 
 /** Decides which buckets of this node are read next, and whether with the other replicas or alone. */
 export class Planner {
-  /** While `gokeydb scrub` runs: whatever was last read before this time is due. */
+  /** While `gokeydb scrub` runs: every bucket that was last read before this time is due. */
   hurriedSinceMs: number | undefined
   readonly #node: ClusterContext
   readonly #ledger: Ledger
@@ -68,7 +71,7 @@ export class Planner {
   needs(): (at: number, queue: RequestQueue) => 'read' | 'compared' | undefined {
     const { repairs, turn } = this.#node
     const ledger = this.#ledger
-    // While `Repairs` knows all damage of a bucket, a reading would find nothing new.
+    // While `Repairs` knows all damage of a bucket, a scan would find nothing new.
     const known = new Set([...repairs.openIn(ALL_BUCKETS), ...repairs.lostIn(ALL_BUCKETS).map(({ bucket }) => bucket)])
     for (const bucket of repairs.overflowed) known.delete(bucket)
     return (at, { replica }) => {
@@ -103,7 +106,7 @@ export class Planner {
     }
   }
 
-  /** @returns false if the replica only goes on waiting */
+  /** @returns false if the replica just keeps waiting */
   #begin(queue: RequestQueue, range: BucketRange, mayReadAlone: boolean, nowMs: number): boolean {
     const { replica, machine } = queue
     const isHurried = this.hurriedSinceMs !== undefined
@@ -119,20 +122,20 @@ export class Planner {
     if (nowMs >= wait.sinceMs + PATIENCE_MS) return mayReadAlone && this.#passes.readAlone(queue, range, false)
     if (replica.master === undefined || nowMs < wait.askedMs + 2 * ASKING_MS) return false
     wait.askedMs = nowMs
-    // Only a comparison of the whole partition can tell whose copy may replace an outvoted one.
+    // Only a comparison of the whole partition can tell whose replica may replace an outvoted one.
     const isOutvoted = this.#ledger.has(range.first, OUTVOTED)
     const whole = { first: machine.counts.first, last: machine.counts.last }
     this.#passes.ask(queue, isOutvoted ? { range: whole, isHurried: true } : { range, isHurried })
     return true
   }
 
-  /** Whether a replica has asked for a comparison in vain. */
+  /** Whether a replica's request for a comparison has timed out, so that it scrubs without one. */
   isAlone(queue: RequestQueue): boolean {
     return this.#node.turn.nowMs >= (this.#waits.get(queue)?.sinceMs ?? Infinity) + PATIENCE_MS
   }
 }
 
-/** The bytes of a bucket, if all keys of its partition have the same size. */
+/** Estimates a bucket's size in bytes, assuming that all keys of its partition have the same size. */
 export const bytesIn = ({ storedBytes, keyCount, counts }: KvMachine, at: number): number =>
   (storedBytes * counts.keyCountIn(toBucket(at))) / Math.max(1, keyCount)
 

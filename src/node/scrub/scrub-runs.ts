@@ -10,13 +10,13 @@ import { idsFrom } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Scrubber } from './scrubber.js'
 
-/** How long one call waits for the members' replies, and how often it asks, in ms. */
+/** How long one call waits for the members' replies, and how often it retries, in ms. */
 const POLL_MS_MAX = 1000
 const ASK_EVERY_MS = 400
 
 /**
- * The call behind `gokeydb scrub`. A run is named by the cluster's time at its start. The node that is asked keeps
- * nothing about it, so the client can go on at any other.
+ * Serves `gokeydb scrub`. A run is named by the cluster's time at its start. The serving node keeps no state for the
+ * run, so the client can continue at any other node.
  */
 export class ScrubRuns {
   readonly #node: ClusterContext
@@ -37,7 +37,7 @@ export class ScrubRuns {
     })
   }
 
-  /** Begins a run, or goes on with `given`. Answers within a second with the progress of each member. */
+  /** Begins a run, or continues `given`. Responds within a second with the progress of each member. */
   ask(given: number | undefined, nowMs: number, answer: (answer: ScrubAnswer) => void): void {
     const { cluster, time, health } = this.#node
     const { map, selfMember } = cluster

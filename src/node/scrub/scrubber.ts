@@ -20,15 +20,15 @@ import { bytesIn, Planner } from './planner.js'
 import { MISCOUNTED, NO_VOTE, OUTCOME } from './verdict.js'
 import type { Reading, Walk } from './walk.js'
 
-/** How often the scrubber looks for new copies, new damage and due buckets, in ms. */
+/** How often the scrubber looks for new replicas, new damage and due buckets, in ms. */
 const LOOK_EVERY_MS = 1000
-/** After how many ms a bucket with damage may be read again, to see whether that is over. */
+/** After how many ms a bucket with damage may be read again, to see whether it was repaired. */
 const DAMAGE_RETRY_MS = 10_000
 /** After how many ms a comparison that could not decide is repeated, if the period is not shorter. */
 const COMPARE_RETRY_MS = 10 * 60_000
-/** An outvoted replica waits this many ms for a master that may refill it. Then it has the copies compared again. */
+/** An outvoted replica waits this many ms for a master that may resync it. Then it has the replicas compared again. */
 const REFILL_WAIT_MS = 30_000
-/** A new run joins one that is not over, and whose client has asked within this many ms. */
+/** A new run is coalesced with an unfinished one whose client has polled within this many ms. */
 const JOIN_MS = 5000
 const RUNS_MAX = 16
 
@@ -36,7 +36,7 @@ const RUNS_MAX = 16
  * - `whole`: every record was read, or has been repaired.
  * - `lost`: the same, except for records of which no member has a good copy.
  * - `damaged`: a record is not repaired yet, a bucket cannot be read, or its records contradict its count.
- * - `interrupted`: the replica has no usable state, or was split, merged or replaced meanwhile. Ask again later.
+ * - `interrupted`: the replica has no usable state, or was split, merged or replaced meanwhile. Retry later.
  */
 export type Verified = 'whole' | 'lost' | 'damaged' | 'interrupted'
 
@@ -51,14 +51,14 @@ export interface ScrubHost {
   mend(key: Uint8Array, reason: string): boolean
 }
 
-/** An outvoted replica, and the members from which it may take a new copy. */
+/** An outvoted replica, and the members from which it may resync. */
 interface Refill {
   readonly walk: Walk
   readonly sources: readonly MemberId[]
   readonly untilMs: number
 }
 
-/** Reads all that this node holds against its checksums, and has it compared with the other replicas (`DESIGN.md`). */
+/** Verifies the checksums of all data on this node, and compares the data with the other replicas (`DESIGN.md`). */
 export class Scrubber implements PassListener, OwnWalkOwner {
   readonly #node: ClusterContext
   readonly #host: ScrubHost
@@ -75,9 +75,9 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   readonly #runs = new Map<number, number>()
   #askedMs = -Infinity
   #ownWalk: OwnWalk | undefined
-  /** What the last reading outside the buckets could not mend. */
+  /** The damage outside the buckets that the last scan could not repair. */
   #ownDamage: string | undefined
-  /** The same for the reading under way. */
+  /** Like `#ownDamage`, for the scan in progress. */
   #newOwnDamage: string | undefined
   #isVerifyingFiles = false
   #fileProblem: string | undefined
@@ -95,7 +95,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   }
 
   /**
-   * Reads this node's copy of a partition as it is now, at the pace of `gokeydb scrub`, and has its damage repaired.
+   * Reads this node's replica of a partition as it is now, at the rate of `gokeydb scrub`, and has its damage repaired.
    * `done` is called once, in a later turn.
    */
   verify(partition: PartitionId, done: (outcome: Verified) => void): void {
@@ -111,7 +111,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     return this.#ledger.having(DAMAGED | DIFFERS, buckets).length > 0
   }
 
-  /** Whether the next start may fail, so that no copy here can be counted on. */
+  /** Whether the next start may fail, so that no replica here can be counted on. */
   get hasOwnDamage(): boolean {
     return this.#ownDamage !== undefined
   }
@@ -139,8 +139,8 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   }
 
   /**
-   * Has everything read that was not read since a run of `gokeydb scrub` began, and tells how far that is.
-   * @param ageMs for how long the run has gone on
+   * Expedites the scrub of everything that was not read since a run of `gokeydb scrub` began, and returns the progress.
+   * @param ageMs the time since the run began
    */
   hurry(run: number, ageMs: number, nowMs: number): ScrubProgress {
     this.#updateLedger()
@@ -175,7 +175,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     this.#pace.isHurried = sinceMs !== undefined
   }
 
-  /** What a run still has to do here. That includes comparing again what it has found at fault. */
+  /** The remaining work of a run on this node, including new comparisons of the buckets that it has found faulty. */
   #left(sinceMs: number): Pick<ScrubProgress, 'totalBytes' | 'leftBytes' | 'leftCount' | 'waitingCount'> {
     const needs = this.#planner.needs()
     const isUnread = (at: number): boolean => !(this.#ledger.readMs(at) >= sinceMs) || this.#ledger.has(at, UNREAD)
@@ -211,7 +211,10 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     this.#ledger.store()
   }
 
-  /** Without work, the turns that membership and heartbeats cause are enough to notice new work. */
+  /**
+   * The next deadline. While the scrubber is idle, the turns that membership and heartbeats cause are enough to notice
+   * new work.
+   */
   get nextDeadlineMs(): number {
     if (this.#node.replicas.map === undefined) return Infinity
     const isAtWork = this.#planner.isWaiting || this.#pace.isHurried || this.#refills.size > 0
@@ -255,7 +258,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     if (this.#pace.count > 0 || this.#pace.isHurried) this.#pace.hasClients = this.#host.hasClients(nowMs)
   }
 
-  /** Notes the copies that have arrived or gone, and the damage that others have found. */
+  /** Notes the replicas that have arrived or gone, and the damage that others have found. */
   #updateLedger(): void {
     const { replicas, repairs } = this.#node
     const ledger = this.#ledger
@@ -325,7 +328,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       this.#refills.set(replica, { walk, sources: verdict.sources, untilMs: turn.nowMs + REFILL_WAIT_MS })
   }
 
-  /** Enters how a bucket has fared. @returns whether it is news that it differs */
+  /** Records a bucket's outcome in the ledger. @returns whether the bucket is newly found to differ */
   #note({ bucket, vote, reason: miscount }: Reading, outcome: number, isVerdict: boolean): boolean {
     const ledger = this.#ledger
     if (outcome === OUTCOME.uncompared && vote !== NO_VOTE) ledger.set(bucket, UNCOMPARED, UNCOMPARED)
@@ -345,7 +348,10 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     return isNews
   }
 
-  /** Gives an outvoted copy up as soon as its master is one of the sources. An outvoted master hands over first. */
+  /**
+   * Resyncs an outvoted replica as soon as its master is one of the sources. An outvoted master transfers leadership
+   * first.
+   */
   #refill(replica: Replica, { walk, sources, untilMs }: Refill, nowMs: number): void {
     const { master } = replica
     if (walk.isCurrent && nowMs < untilMs && !sources.some((source) => source === master)) {

@@ -6,17 +6,17 @@ export const NO_VOTE = '00'.repeat(BUCKET_HASH_SIZE_BYTES)
 /** In place of a hash: the bucket's records contradict its count. It is wrong, whatever the others have. */
 export const MISCOUNTED = 'ff'.repeat(BUCKET_HASH_SIZE_BYTES)
 
-/** How one replica's copy of one bucket has fared. */
+/** The outcome of a comparison for one bucket of one replica. */
 export const OUTCOME = {
-  /** It has no vote, or too few others have one. */
+  /** The replica has no hash for the bucket, or too few other replicas have one. */
   uncompared: 0,
   agreed: 1,
   outvoted: 2,
-  /** The copies differ, and no majority agrees. */
+  /** The replicas differ, and no majority agrees. */
   undecided: 3
 } as const
 
-/** For each replica that has answered, one hash in hex for each bucket. */
+/** For each replica that has responded, one hash in hex for each bucket. */
 export type Votes = ReadonlyMap<MemberId, readonly string[]>
 
 export const encodeHashes = (hashes: readonly string[]): Buffer => Buffer.from(hashes.join(''), 'hex')
@@ -29,7 +29,10 @@ export const decodeHashes = (bytes: Uint8Array): string[] =>
 const isHash = (vote: string | undefined): vote is string =>
   vote !== undefined && vote !== NO_VOTE && vote !== MISCOUNTED
 
-/** The outcome of each bucket for a member that has voted. A majority is one of all `voters`, also of silent ones. */
+/**
+ * The outcome of each bucket for a member that has voted. A majority is counted over all `voters`, including silent
+ * ones.
+ */
 export function outcomesOf(member: MemberId, votes: Votes, voters: readonly MemberId[]): number[] {
   return (votes.get(member) ?? []).map((own, at) => {
     if (own === NO_VOTE) return OUTCOME.uncompared
@@ -42,7 +45,7 @@ export function outcomesOf(member: MemberId, votes: Votes, voters: readonly Memb
 }
 
 /**
- * The voters whose copy may replace that of `member`. In each bucket, such a voter is in the majority, or neither of
+ * The voters whose replica may replace that of `member`. In each bucket, such a voter is in the majority, or neither of
  * the two could read it, as with a lost value.
  * @param votes on all buckets of the partition
  */

@@ -28,12 +28,12 @@ const FAULT_BY_FETCHED = {
   unknown: 'open'
 } as const satisfies Record<Fetched['kind'], Fault>
 
-/** One bucket of a walk. */
+/** The scan result for one bucket. */
 export interface Reading {
   readonly bucket: Bucket
   /** The number of keys that the replica had counted. */
   readonly keyCount: number
-  /** What else it knew about the bucket, as text for the hash. */
+  /** The replica's other metadata for the bucket, as text for the hash. */
   facts: string
   fault: Fault
   /** Why the bucket is `unreadable` or `MISCOUNTED`. */
@@ -42,24 +42,24 @@ export interface Reading {
   vote: string
 }
 
-/** `Scrubber` implements this interface. */
+/** The callbacks of a `Walk`. `Scrubber` implements this interface. */
 export interface WalkOwner {
   /** Some bytes of keys and values were read. */
   read(sizeBytes: number): void
-  /** `Repairs` has answered for a damaged record. */
+  /** Called when `Repairs` has a result for a damaged record. */
   damaged(bucket: Bucket, record: Uint8Array, reason: string, fault: Fault): void
-  /** The walk has read all its buckets. */
+  /** Called when the scan has read all its buckets. */
   walked(walk: Walk): void
 }
 
-/** Reads some buckets of a replica as they were when it was created: checks, counts and hashes their records. */
+/** Scans a point-in-time view of some buckets of a replica: verifies, counts and hashes their records. */
 export class Walk implements Stepping {
   readonly queue: RequestQueue
   readonly range: BucketRange
   readonly isHurried: boolean
   readonly beganMs: number
   readonly readings: readonly Reading[]
-  /** Whether it has all buckets of the partition. */
+  /** Whether the scan covers all buckets of the partition. */
   readonly isWhole: boolean
   state: 'reading' | 'walked' | 'interrupted' = 'reading'
   readBytes = 0
@@ -101,7 +101,7 @@ export class Walk implements Stepping {
     return this.queue.replica.serves && this.queue.machine.sliceVersion === this.#sliceVersion
   }
 
-  /** Gives the reading up, if it is not over. */
+  /** Aborts the scan, unless it has ended. */
   interrupt(): void {
     if (this.isOpen) this.#end('interrupted')
   }
@@ -161,7 +161,7 @@ export class Walk implements Stepping {
     return reads
   }
 
-  /** Has a record repaired if it is damaged. @returns whether it is, in which case `done` is called later */
+  /** Starts a repair if the record is damaged. @returns whether it is damaged, in which case `done` is called later */
   #hasRepaired(reading: Reading, { key, damage }: BucketRecord, done: () => void): boolean {
     if (damage === undefined) return false
     worsen(reading, 'repaired')
@@ -217,8 +217,8 @@ const sizeOf = (records: readonly BucketRecord[]): number =>
   records.reduce((sum, { key, stored }) => sum + key.length + stored.value.length, 0)
 
 /**
- * The facts are those that decide later results, so replicas that differ in them would diverge. What belongs to the
- * whole partition goes with the first bucket. Sizes are left out, because a split only estimates them.
+ * The hashed metadata determines later results, so replicas that differ in it would diverge. Partition-wide metadata
+ * goes with the first bucket. Sizes are left out, because a split only estimates them.
  */
 function readingsOf({ counts, revision }: KvMachine, { first, last }: BucketRange): Reading[] {
   const readings = Array.from({ length: last - first + 1 }, (_, at): Reading => {

@@ -60,7 +60,7 @@ interface Install {
   readonly peer: PeerId
   /**
    * 'abandoned' means that the stream ended while old data was being deleted to make way for it. Until that deletion is
-   * done, other streams for the replica are refused.
+   * done, other streams for the replica are rejected.
    */
   phase: 'header' | 'clearing' | 'abandoned' | 'records' | 'finishing'
   header: SnapshotHeader | undefined
@@ -104,7 +104,7 @@ export class SnapshotReceiver {
    * began.
    */
   readonly #tooFewBytes = new WeakMap<Replica, number>()
-  /** For each replica that waits for a snapshot, the most bytes that an attempt has brought. */
+  /** For each replica that waits for a snapshot, the most bytes that an attempt has received. */
   readonly #furthestBytes = new WeakMap<Replica, number>()
   /** Bytes of records that have arrived. An attempt counts only once it has got further than the failed ones. */
   advancedBytes = 0
@@ -124,7 +124,7 @@ export class SnapshotReceiver {
   }
 
   /**
-   * A peer has opened a snapshot stream. Only members are accepted. Otherwise outsiders could take all slots, and
+   * A peer has opened a snapshot stream. Only members are accepted. Otherwise non-members could take all permits, and
    * slaves would get no snapshots.
    */
   opened(stream: number, peer: PeerId): void {
@@ -163,7 +163,7 @@ export class SnapshotReceiver {
       })
   }
 
-  /** Runs `step`, and refuses the snapshot if `step` throws a `DecodeError`. */
+  /** Runs `step`, and rejects the snapshot if `step` throws a `DecodeError`. */
   #attempt(install: Install, step: () => void): void {
     try {
       step()
@@ -178,7 +178,7 @@ export class SnapshotReceiver {
     const install = this.#installs.get(stream)
     if (install === undefined || install.phase === 'finishing') return
     const reason = error ?? 'it ended early'
-    // The sender has closed its end, and waits for an answer.
+    // The sender has closed its end, and waits for a response.
     if (error === undefined) this.#node.effects.ask({ kind: 'snapshot-close', stream, error: reason })
     if (install.phase === 'clearing') install.phase = 'abandoned'
     else this.#forget(install, reason)
@@ -251,7 +251,7 @@ export class SnapshotReceiver {
       throw new DecodeError(
         `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
       )
-    // The old copy may have the last good copy of a value that the sender has not tried to read yet.
+    // The old replica may have the last good copy of a value that the sender has not tried to read yet.
     const mustStay = header.isVerified !== true && (hasOldState || this.#copiesIn(slice?.range).length > 0)
     const { storedKeys } = replica
     if (!keepsState && storedKeys === 'state') replica.store() // see `#replaceOld`
@@ -320,7 +320,8 @@ export class SnapshotReceiver {
    * `REPLACED_SHARE` of that space counts as free.
    */
   #lacksFreeSpace({ machine: { storedBytes }, serves }: Replica, { range, sizeBytes }: SnapshotSlice): boolean {
-    // The size of remains is not known, and they may be what fills the disk. The next attempt is judged without them.
+    // The size of a damaged replica's remains is unknown, and they may be what fills the disk. The next attempt checks
+    // the space without them.
     if (this.#copiesIn(range).some(({ storedKeys, hasState }) => storedKeys === 'remains' && !hasState)) return false
     return (
       sizeBytes >
@@ -404,7 +405,7 @@ export class SnapshotReceiver {
       return
     }
     const completion = { kind: 'old-range-cleared', stream: install.stream, at } as const
-    // urgent: until the new state is complete, the partition has one copy fewer.
+    // urgent: until the new state is complete, the partition has one replica fewer.
     this.#node.effects.ask({ kind: 'clear-range', range, completion, isAwaited: () => true })
   }
 
@@ -444,7 +445,7 @@ export class SnapshotReceiver {
 
   /**
    * The record that a hole stands for, if the old state has its value. Otherwise the hole. The old state can have it if
-   * this node was away when the sender asked for it.
+   * this node was unreachable when the sender requested it.
    */
   #filled(install: Install, key: Uint8Array, hole: Uint8Array): Uint8Array {
     const { disk, sides } = this.#node
@@ -555,7 +556,7 @@ export class SnapshotReceiver {
 
   #end({ stream }: Install): void {
     this.#installs.delete(stream)
-    // Streams that find no free slot wait again, in the same order.
+    // Streams that find no free permit wait again, in the same order.
     for (const next of this.#waiting.splice(0)) this.opened(next.stream, next.peer)
   }
 

@@ -126,7 +126,7 @@ export async function* snapshotFrames(
         }
       }
     }
-    // The receiver would refuse it too, but only another master can send a better one.
+    // The receiver would reject a wrong key count too, but only another master can send a better snapshot.
     if (slice !== undefined && keyCount !== state.keyCount)
       throw new DecodeError(`the disk has ${keyCount} of the ${state.keyCount} keys of partition ${from.partition}`)
     if (records.length > 0) yield encodeSnapshotFrame({ kind: 'records', records })
@@ -171,8 +171,8 @@ export async function* counted(frames: SnapshotFrames, progress: SnapshotProgres
 }
 
 /**
- * Each member has a few slots for concurrent snapshots. One slot is reserved for partitions of at most this size, so
- * that small partitions do not have to wait behind large ones.
+ * Each member has a few permits for concurrent snapshots. One permit is reserved for partitions of at most this size,
+ * so that small partitions do not have to wait behind large ones.
  */
 const SMALL_BYTES = 1024 * 1024
 
@@ -190,7 +190,7 @@ export class SnapshotSender {
   readonly #verified: VerifiedCopies
   /** The members that each partition's state is being sent to. */
   readonly #receivers = new Map<PartitionId, Set<MemberId>>()
-  /** For each member, the partitions whose snapshots are waiting because all slots for that member are in use. */
+  /** For each member, the partitions whose snapshots are waiting because all permits for that member are in use. */
   readonly #waiting = new Map<MemberId, Set<PartitionId>>()
   /** The snapshots that are being sent, by their numbers. */
   readonly #transfers = new Map<number, Transfer>()
@@ -214,20 +214,21 @@ export class SnapshotSender {
     if (replica === undefined || clusterId === undefined) return
     if (this.#scrubber.withholds(replica, to)) {
       replica.snapshotSent(to, false, turn.nowMs)
-      // No comparison can name a source while a replica of the majority has no state.
+      // The scrubber's comparison cannot pick a source while a replica of the majority has no state.
       replica.group.followers.some(
         ({ member, isCaughtUp }) => isCaughtUp && member !== to && replica.transfer(member, turn.nowMs)
       )
       return
     }
     if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldCopy(replica, to)) {
-      // `peer` is undefined if no node has joined under this member's name yet
-      // Report a failure, so that the Raft group soon asks for the snapshot again.
+      // `peer` is undefined if no node has joined under this member's name yet. Report a failure, so that the Raft
+      // group soon requests the snapshot again.
       replica.snapshotSent(to, false, turn.nowMs)
       return
     }
     const progress = replica.beginSnapshot(to)
-    // Already being sent: the Raft group asks again after a timeout, and a large snapshot takes longer than that.
+    // Already being sent: the Raft group repeats its request after a timeout, and a large snapshot takes longer than
+    // that.
     if (progress === undefined) return
     const receivers = this.#receivers.get(partition) ?? new Set()
     this.#receivers.set(partition, receivers.add(to))
@@ -285,7 +286,7 @@ export class SnapshotSender {
   /**
    * Whether a snapshot has to wait because the member accepts no more concurrent snapshots from this node. After a long
    * absence, a member may need the states of hundreds of partitions. If they were all sent at once, the member would
-   * refuse most of them, and each refused one would be retried only after a growing delay.
+   * reject most of them, and each rejected one would be retried only after a growing delay.
    */
   #mustWait({ partition, machine: { storedBytes } }: Replica, to: MemberId): boolean {
     const waiting = this.#waiting.get(to) ?? new Set()
@@ -315,9 +316,9 @@ export class SnapshotSender {
 
   /**
    * Whether the snapshot for `to` has to wait. That is the case if another member is receiving a snapshot of the
-   * partition, `to` has an outdated copy, and no other follower has caught up. The reason: a member without disk space
-   * for two copies deletes its old copy before it receives the new one. If all followers deleted their copies at the
-   * same time, and this node were then lost, no copy would be left.
+   * partition, `to` has an outdated replica, and no other follower has caught up. The reason: a member without disk
+   * space for two replicas deletes its old replica before it receives the new one. If all followers deleted their
+   * replicas at the same time, and this node were then lost, no replica would be left.
    */
   #isLastOldCopy({ partition, group: { followers } }: Replica, to: MemberId): boolean {
     const receivers = this.#receivers.get(partition)

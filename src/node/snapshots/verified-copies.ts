@@ -8,11 +8,11 @@ import type { Scrubber } from '../scrub/scrubber.js'
  * deletion needs a new one.
  */
 const VALID_MS = 2000
-/** A copy that was not whole is read again after this many ms, once its repairs have ended. */
+/** A replica that was not intact is read again after this many ms, once its repairs have ended. */
 const RETRY_MS = 5000
 
 interface Verification {
-  /** Undefined while the copy is being read. */
+  /** Undefined while the replica is being read. */
   endedMs: number | undefined
   isWhole: boolean
   /** Whether a deletion has become due since the reading began. */
@@ -21,15 +21,17 @@ interface Verification {
 }
 
 /**
- * Lets a master make sure that its own copy is whole, before another copy is deleted (`DESIGN.md`, "The last good
- * copy"). Reading the copy repairs it, from the other copy if need be. A lost value does not count as damage: the other
- * copy does not have it either.
+ * Lets a master make sure that its own replica is intact, before another replica is deleted (`DESIGN.md`, "The last intact replica"). Reading the replica repairs it, from the other replica if need be. A lost value does not count as
+ * damage: the other replica does not have it either.
  */
 export class VerifiedCopies {
   readonly #node: ClusterContext
   readonly #scrubber: Pick<Scrubber, 'verify'>
   readonly #last = new WeakMap<Replica, Verification>()
-  /** The members that have got a whole snapshot which began after the last `outdate`, and its term. */
+  /**
+   * The members that have received a complete snapshot which began after the last `outdate`, each with the snapshot's
+   * term.
+   */
   readonly #sent = new WeakMap<Replica, Map<MemberId, Term>>()
 
   constructor(node: ClusterContext, scrubber: Pick<Scrubber, 'verify'>) {
@@ -52,19 +54,21 @@ export class VerifiedCopies {
     return () => void sent.set(to, term)
   }
 
-  /** Whether this master has sent the member a whole snapshot in this term, and since the last deletion became due. */
+  /**
+   * Whether this master has sent the member a complete snapshot in this term, and since the last deletion became due.
+   */
   hasSent(replica: Replica, to: MemberId): boolean {
     return this.#sent.get(replica)?.get(to) === replica.group.term
   }
 
-  /** Whether the replica's copy has just been verified. */
+  /** Whether the replica has just been verified as intact. */
   isWhole(replica: Replica): boolean {
     const last = this.#last.get(replica)
     return last?.isWhole === true && !last.isOutdated && this.#node.turn.nowMs < (last.endedMs ?? 0) + VALID_MS
   }
 
   /**
-   * The same, but if not, it also has the copy verified. The caller asks again until the result is true.
+   * Like `isWhole`, but also starts a verification if needed. The caller polls until the result is true.
    * @param onWhole called if that verification succeeds, in place of any earlier callback
    */
   ensure(replica: Replica, onWhole?: () => void): boolean {
@@ -89,7 +93,7 @@ export class VerifiedCopies {
       else if (outcome === 'interrupted') this.#last.delete(replica)
       else {
         log.warn('a copy is not deleted yet, because that of its master is damaged', { partition })
-        // No repair of single records will mend it, so another replica has to lead.
+        // No repair of single records will fix this replica, so another replica has to lead.
         if (isRepeated && repairs.openIn(range).length === 0) replica.readFailed('its verification has failed twice')
       }
     })

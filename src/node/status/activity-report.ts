@@ -6,7 +6,10 @@ import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.
 import type { ActivityReport, Latency, PlacedKey, Rates } from '../../ports/index.js'
 import { keyId, largest, WINDOW_MS } from '../requests/recent-keys.js'
 
-/** More keys than a client is shown, because those that it may not read are left out afterwards. */
+/**
+ * The maximum number of keys in a list. A client is shown fewer, because keys that it may not read are removed
+ * afterwards.
+ */
 const KEY_COUNT_MAX = 128
 const PARTITION_COUNT_MAX = 20
 
@@ -15,12 +18,12 @@ interface Told {
   readonly activity: NodeActivity
 }
 
-/** Three digits are all that these estimates are good for. */
+/** Rounds to three significant digits, or to an integer from 100 on. The estimates are no more precise. */
 const rounded = (value: number): number => (value >= 100 ? Math.round(value) : Number(value.toPrecision(3)))
-/** A node that has just started would otherwise report a high rate for a single request. */
+/** A rate over at least one second, so that a node that has just started reports no high rate for a single request. */
 const perSecond = (count: number, ms: number): number => (1000 * count) / Math.max(1000, ms)
 
-/** Adds up what the nodes have told. `activity` is undefined for a member that has not answered. */
+/** Aggregates the nodes' activity. `activity` is undefined for a member that has not responded. */
 export function activityReport(
   map: ClusterMap,
   nodes: ReadonlyArray<{ readonly name: string; readonly activity: NodeActivity | undefined }>

@@ -11,33 +11,33 @@ import { activityReport } from './activity-report.js'
 import { membersToAsk } from './survey.js'
 
 /**
- * A round of questions begins at most this often, in ms; other clients get the last report. A client that asks every
+ * A round of requests begins at most this often, in ms; other clients get the last report. A client that polls every
  * second gets a new one each time.
  */
 export const ROUND_EVERY_MS = 900
 /** How long a round waits for replies, in ms. A later reply is used in the next round. */
 export const ROUND_MS_MAX = 400
-/** A reply stands in for a missing one for this many ms. */
+/** A member's last reply is reused for this many ms if a newer one is missing. */
 export const REPLY_AGE_MS_MAX = 2500
-/** Everything is forgotten this many ms after the last round began. */
+/** Cached replies are dropped this many ms after the last round began. */
 const FORGET_AFTER_MS = 30_000
-/** The most clients that wait for a round. Further ones are answered at once, with what is known. */
+/** The most clients that wait for a round. Further ones are served at once, with what is known. */
 const CLIENTS_MAX = 256
 
 /**
- * Collects the activity of all members while clients ask for it, and answers the questions of other members
+ * Collects the activity of all members while clients request it, and serves the queries of other members
  * (`src/node/requests/DESIGN.md`, "Measuring requests").
  */
 export class ActivitySurvey {
-  /** Forgetting can wait for the next turn that comes anyway. */
+  /** No timer is needed: dropping cached replies can wait for the next turn. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #meter: RequestMeter
   readonly #question: MembersQuestion<'activity'>
   readonly #replies = new Map<MemberId, { readonly activity: NodeActivity; readonly atMs: number }>()
   /**
-   * Members that have not answered their last question. They are asked again but not waited for, so a dead or older
-   * member delays only one round.
+   * Members that have not responded to their last request. They are queried again but not waited for, so a dead or
+   * older member delays only one round.
    */
   readonly #silent = new Set<MemberId>()
   #clients: ActivityCallback[] = []

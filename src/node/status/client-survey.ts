@@ -11,7 +11,7 @@ import { membersToAsk } from './survey.js'
 
 /** A round begins at most this often, in ms, so that no client can fill the links between nodes. */
 const ROUND_EVERY_MS = 50
-/** How long a round waits for replies, and how often it asks again, in ms. */
+/** How long a round waits for replies, and how often it retries, in ms. */
 const ROUND_MS_MAX = 1000
 const ASK_EVERY_MS = 250
 /** The replies of one round have this many bytes together. Each member gets an equal share. */
@@ -20,15 +20,15 @@ const ROUND_BYTES_MAX = 4 * 1024 * 1024
 type Tell = (report: NamedClientsReport) => void
 
 /**
- * Asks the other members for their Redis connections that have a name, and answers when they ask (`DESIGN.md`,
- * "Named clients").
+ * Queries the other members for their Redis connections that have a name, and serves their queries (`DESIGN.md`, "Named
+ * clients").
  */
 export class ClientSurvey {
   readonly #node: ClusterContext
   readonly #question: MembersQuestion<'clients'>
   /** The callers that wait for the next round. A Redis connection has at most one. */
   #waiting: Tell[] = []
-  /** Infinity while a round is under way. */
+  /** The earliest start of the next round. Infinity while a round is in progress. */
   #nextRoundMs = -Infinity
 
   /** @param own `NodePorts.namedClients` */
@@ -49,7 +49,7 @@ export class ClientSurvey {
     return this.#waiting.length === 0 ? Infinity : this.#nextRoundMs
   }
 
-  /** @param tell gets what the members have said after this call */
+  /** @param tell receives the members' replies from a round that begins after this call */
   ask(nowMs: number, tell: Tell): void {
     this.#waiting.push(tell)
     this.tick(nowMs)
@@ -86,7 +86,7 @@ export class ClientSurvey {
   }
 }
 
-/** As many as fit into `bytesMax`. Their texts are ASCII. */
+/** The first clients that fit into `bytesMax`. Their texts are ASCII. */
 function firstOf(clients: Iterable<NamedClient>, bytesMax: number): NamedClient[] {
   const taken: NamedClient[] = []
   let bytes = 0

@@ -18,7 +18,7 @@ export class ClusterStates {
   #state: ClusterState | undefined
   readonly #inputs: unknown[] = []
 
-  /** Undefined if the node has no map. */
+  /** The current state. Undefined if the node has no map. */
   of(view: NodeView): ClusterState | undefined {
     const {
       cluster: { map },
@@ -91,9 +91,7 @@ export class ClusterStates {
   }
 }
 
-/**
- * A suspected member that is still connected may well be a master, and large clusters have no connections to judge by.
- */
+/** A suspected member that is still connected may well be a master, and large clusters have no connections to go by. */
 const possibleMasters = ({ peerManager }: NodeView, { members }: ClusterMap): MemberId[] =>
   members
     .map(({ id }) => id)
@@ -128,7 +126,7 @@ function memberStates(
           goneSinceMs === undefined || goneSinceMs === -Infinity
             ? undefined
             : Math.max(0, Math.floor((nowMs - goneSinceMs) / 1000)),
-        clockAheadSeconds: aheadMs === undefined ? undefined : Math.trunc(aheadMs / 1000) + 0 // no -0
+        clockAheadSeconds: aheadMs === undefined ? undefined : Math.trunc(aheadMs / 1000) + 0 // adding 0 turns -0 into 0
       }
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -139,7 +137,8 @@ const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean =>
   plan?.state === 'running' && range.first % (BUCKET_COUNT / plan.from.partitionCount) !== 0
 
 /**
- * Whether a learner has all data. One that is to vote is promoted as soon as it has, so it counts only from then on.
+ * Whether a learner has all data. A desired voter is promoted as soon as it has caught up, so it counts only after its
+ * promotion.
  */
 export const isFilledLearner = (
   member: MemberId,
@@ -150,7 +149,7 @@ export const isFilledLearner = (
     ? rolesOf(desired).learners.includes(member)
     : hasData(report, member) && !rolesOf(desired).voters.includes(member)
 
-/** @param presumed the members that are taken to hold the replicas if neither a replica nor a report tells */
+/** @param presumed the members that are taken to hold the replicas if neither a replica nor a report is available */
 type GroupStates = (partition: PartitionId, desired: readonly MemberId[], presumed: readonly MemberId[]) => GroupState
 
 /**
@@ -175,7 +174,7 @@ function groupStates(
       replica.group.term >= (report?.term ?? 0)
         ? replica
         : undefined
-    // A replica that does not hear from a master with which the others get along is the only one in trouble.
+    // If the other replicas still reach the master, only this replica is isolated.
     const isLedElsewhere =
       own?.master === undefined && selfMember !== undefined && report?.unavailable?.includes(selfMember) === true
     const master = own === undefined || isLedElsewhere ? report?.master : own.master

@@ -8,15 +8,15 @@ import type { SnapshotReceiver } from '../snapshots/snapshot-receiver.js'
 /** The progress is sampled at most this often, in ms. */
 const SAMPLE_EVERY_MS = 1000
 
-/** How far this node is with getting its copies or giving them away, and for how long that has not advanced. */
+/** Tracks the progress of replica transfers to or from this node, and for how long they have stalled. */
 export class CopyProgress {
-  /** It needs no turn of its own: a node has one at least once a second. */
+  /** No timer is needed: a node runs a turn at least once a second. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #snapshots: SnapshotReceiver
   readonly #rebalancer: Rebalancer
   #sampleAtMs = -Infinity
-  /** The figures that change with any progress, at the last sample. Empty if there was nothing to copy. */
+  /** A fingerprint of the progress at the last sample. Empty if there was nothing to transfer. */
   #mark = ''
   #advancedMs = 0
 
@@ -32,7 +32,7 @@ export class CopyProgress {
     this.report(nowMs)
   }
 
-  /** Undefined unless this node is new, is leaving, or lacks a copy that the map places on it. */
+  /** Undefined unless this node is new, is leaving, or lacks a replica that the map places on it. */
   report(nowMs: number): Copying | undefined {
     const { cluster, replicas } = this.#node
     const { map, selfMember: self, isNewcomer } = cluster
@@ -42,7 +42,7 @@ export class CopyProgress {
     for (const { range, replicas: desired } of map.partitions) {
       if (!desired.includes(self)) continue
       placed++
-      // By bucket, because a split that is still to come copies nothing.
+      // Look the replica up by bucket, because a pending split transfers no data.
       const replica = replicas.queueAt(range.first)?.replica
       if (replica?.serves === true && replica.group.isMember && !replica.isReceiving) done++
     }
@@ -59,7 +59,10 @@ export class CopyProgress {
   }
 }
 
-/** The coordinator assigns only a few copies at a time, so the map does not tell how many a member will get. */
+/**
+ * Estimates a member's share of the replicas. The coordinator assigns only a few replicas at a time, so the map does
+ * not tell how many a member will get.
+ */
 function evenShare(map: ClusterMap): number {
   if (map.replicaCount === PLACED_BY_FILE) return 0
   return Math.floor(map.partitions.length * Math.min(1, map.replicaCount / stayingMembers(map).length))

@@ -8,7 +8,7 @@ import type { PlacementReports } from '../coordinator/placement-reports.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Scrubber } from '../scrub/scrubber.js'
 
-/** While a copy here is not whole, the other members are told this often, in ms. */
+/** While a replica here is not intact, the other members are told this often, in ms. */
 const REPORT_EVERY_MS = 1000
 const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
 const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
@@ -16,9 +16,9 @@ const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
 export const hasFaults = ({ damaged, lost, differing }: CopyFaults): boolean =>
   damaged.length + lost.length + differing.length > 0
 
-/** Sums up what the scrubber and the repairs know about this node's copies, and tells the others of their faults. */
+/** Sums up what the scrubber and the repairs know about this node's replicas, and tells the others of their faults. */
 export class Integrity {
-  /** It needs no turn of its own: a node has one at least once a second. */
+  /** No timer is needed: a node runs a turn at least once a second. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #scrubber: Scrubber
@@ -32,7 +32,7 @@ export class Integrity {
     this.#reports = reports
   }
 
-  /** A member has connected, and must not count on a copy here for even a second. */
+  /** Brings the next report forward, so that a newly connected member does not count on a faulty replica here. */
   reportSoon(): void {
     this.#reportAtMs = -Infinity
   }
@@ -65,13 +65,13 @@ export class Integrity {
   }
 
   /**
-   * The same, with the voters that wait for a refill. Those need no report, because their masters report them. But a
-   * master learns of them a moment later.
+   * Like `faults`, plus the voters that wait for a resync. Those need no report, because their masters report them. But
+   * a master learns of them a moment later.
    */
   faultsWithRefills(): CopyFaults {
     const { cluster, replicas } = this.#node
     const faults = this.faults()
-    // A new node has lost nothing. It is still getting its copies.
+    // A new node has lost nothing. It is still getting its replicas.
     const refilled = (cluster.isNewcomer ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
       const replica = replicas.get(id)
       if (replica?.serves !== false) return []

@@ -21,7 +21,7 @@ const ROLLED_BACK = `The disks of other members that had these writes were rolle
  * - This process is accepted as the original node, rather than a clone that was started from a copy of the node's disk.
  * - Its storage works, and it is not stopping.
  * - At least one partition has a master. If others have none, the report says so, but the node is ready.
- * - If the node is new: no partition lacks copies.
+ * - If the node is new: no partition lacks replicas.
  */
 export function readinessReport(view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
@@ -124,7 +124,10 @@ export function readinessReport(view: NodeView): ReadinessReport {
   return { ready: checks.every((check) => check.ok), checks, behindCount: behindCount(view) }
 }
 
-/** The usual cause is that no member is reached, as when all have restarted at new ports. */
+/**
+ * Explains why no member has accepted this process. The usual cause is that no member is reached, as when all have
+ * restarted at new ports.
+ */
 function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }: NodeView): string {
   const text = 'waiting until a member of the cluster accepts this process as the original node, not a copy of it'
   if (map === undefined) return text
@@ -133,7 +136,7 @@ function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }
   return absent.length === 0 ? text : `${text}; ${notices.unreachedText(absent)}`
 }
 
-/** A member without copies is one for as long as it is connected. */
+/** The admission check. A member without replicas counts as admitted for as long as it is connected. */
 export function admission(view: NodeView): { readonly ok: boolean; readonly detail: string } {
   const { cluster, options } = view
   if (options.hasNoCopies === true)
@@ -188,8 +191,8 @@ export const newcomerText = (missing: number | undefined): string =>
     : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
 /**
- * The text for when this node's configuration file places copies here, but the cluster still follows an older file. A
- * node that starts for the first time does not ask the cluster to adopt the node's file, which may be out of date. So
+ * The text for when this node's configuration file places replicas here, but the cluster still follows an older file. A
+ * node that starts for the first time does not propose its file to the cluster, because the file may be out of date. So
  * the operator must restart an existing member with that file.
  */
 function olderFileText({ cluster: { map, selfMember }, peerManager }: NodeView): string {
@@ -215,7 +218,7 @@ function fileNotes(view: NodeView): readonly string[] {
 }
 
 /**
- * Whether this node's configuration file places copies here, but the file that the cluster follows does not, and no
+ * Whether this node's configuration file places replicas here, but the file that the cluster follows does not, and no
  * change is running.
  */
 function isPlacedOnlyByOwnFile({ options: { origin, name }, cluster: { map, selfMember } }: NodeView): boolean {

@@ -46,7 +46,9 @@ export interface NodeView {
   readonly unstoredBytes: number
   readonly rangeReadBytes: number
   readonly logBytes: number
-  /** libp2p takes longer for this than most reports take altogether. */
+  /**
+   * This node's addresses. Computed on demand, because libp2p takes longer for them than most reports take in total.
+   */
   multiaddrs(): readonly Multiaddr[]
   readonly stopping: boolean
   readonly failed: string | undefined
@@ -87,7 +89,7 @@ export function toleranceView(view: NodeView): ToleranceView {
   }
 }
 
-/** The pairs of running members that have no direct way to each other, by name. */
+/** The pairs of running members that have no direct route to each other, by name. */
 export function relayedLinks({ cluster: { map }, routes }: NodeView): RelayedLink[] {
   const nameOf = (member: MemberId): string => (map && memberById(map, member)?.name) ?? `member ${member}`
   return routes.pairs.map(({ members: [one, other], relay, possibleRelays }) => ({
@@ -102,7 +104,7 @@ export const masterless = (view: NodeView): number => masterlessCount(mastersVie
 
 /**
  * Reports about all members in the cluster map, all other peers known to the membership protocol, and the connected
- * members without copies: this node first, then the rest by name.
+ * members without replicas: this node first, then the rest by name.
  */
 export function memberReports(view: NodeView): MemberReport[] {
   const { options, cluster, peerManager, nowMs } = view
@@ -114,7 +116,7 @@ export function memberReports(view: NodeView): MemberReport[] {
   const isLeaving = (id: MemberId | undefined): boolean =>
     map !== undefined && id !== undefined && memberById(map, id)?.leaving === true
   for (const { record, sinceMs, rttMs, localHealth } of peerManager.members()) {
-    const memberId = map && memberByPeer(map, record.peer)?.id // also of a revoked node
+    const memberId = map && memberByPeer(map, record.peer)?.id // a revoked node has an id too
     reports.set(record.peer, {
       name: (memberId === undefined || map === undefined ? undefined : memberById(map, memberId)?.name) ?? record.name,
       peer: record.peer,
@@ -198,7 +200,7 @@ export function partitionReports({ cluster, peerManager, replicas, gateway, reba
     const preferred = nameOf(members[0])
     if (queue === undefined) {
       // Without a replica on this node, the master is known from the reports that masters send. In large clusters, only
-      // some members get these reports. The other members assume that the master is the peer that last answered a
+      // some members get these reports. The other members assume that the master is the peer that last responded to a
       // request for the partition.
       const hint = gateway.masterHint(id)
       const known = rebalancer.reports.of(id)?.master ?? (hint === undefined ? undefined : cluster.memberOf(hint))

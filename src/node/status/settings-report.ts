@@ -18,7 +18,7 @@ import type { SettingsAnswer } from '../coordinator/settings-service.js'
  * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config`
  * returns them.
  * @param answer a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that lists
- * who asked for which value. If undefined, the values come from this node's copy of the map, and their origins are
+ * who requested which value. If undefined, the values come from this node's copy of the map, and their origins are
  * unknown
  */
 export function settingsReport(

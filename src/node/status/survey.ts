@@ -8,26 +8,26 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { PlacementReports } from '../coordinator/placement-reports.js'
 
 /**
- * How long a survey (a round of questions to the other members) waits for replies, in ms. This is long enough to
- * connect across the world, and short enough for a person at a terminal.
+ * How long a survey (a round of requests to the other members) waits for replies, in ms. This is long enough to connect
+ * across the world, and short enough for a person at a terminal.
  */
 export const SURVEY_MS_MAX = 1000
 /**
- * How often silent members are asked again, in ms. A request is lost if it overtakes a handshake, or if a relaying
+ * How often silent members are queried again, in ms. A request is lost if it overtakes a handshake, or if a relaying
  * member cannot pass it on.
  */
 const ASK_EVERY_MS = 250
 /**
  * The most connections that one survey opens in a cluster without a full mesh. Each costs 10 to 40 ms of CPU time,
- * which delays requests. Members beyond this limit are not asked. The connections stay open for at least a minute, so
+ * which delays requests. Members beyond this limit are not queried. The connections stay open for at least a minute, so
  * the next survey reaches further.
  */
 export const SURVEY_DIALS_MAX = 16
 
-/** What a client wants to know. `liveness` is for the coordinator, which must not join a survey that began earlier. */
+/** What a client wants to know. `liveness` is for the coordinator, which must not share a survey that began earlier. */
 export type SurveySubject = 'members' | 'partitions' | 'masters' | 'liveness'
 
-/** What a node answers to a survey. */
+/** A node's response to a survey. */
 export type SurveyAnswer = Answered<'survey'>
 
 /** Describes this node. `LocalApi` implements it. */
@@ -44,11 +44,11 @@ export interface MasterClaim {
 }
 
 /**
- * What the members have answered. Its size is bounded: one entry per member and one per partition, however much the
- * members send.
+ * The collected responses of a survey. Its size is bounded: one entry per member and one per partition, however much
+ * the members send.
  */
 export class Findings {
-  /** The members that were asked and have not answered. */
+  /** The members that were queried and have not responded. */
   readonly silent = new Set<MemberId>()
   readonly conditions = new Map<MemberId, NodeCondition>()
   /** For the partitions that replies have reported on, the members that wait for their data. */
@@ -88,7 +88,7 @@ export function betterClaim(first: MasterClaim | undefined, second: MasterClaim 
 }
 
 /**
- * Asks the other members about themselves when a client wants a report, and answers their questions (`DESIGN.md`,
+ * Polls the other members for their status when a client wants a report, and serves their queries (`DESIGN.md`,
  * "Reports on the whole cluster"). Nothing is sent or kept while no client waits.
  */
 export class Surveys {
@@ -121,9 +121,9 @@ export class Surveys {
   }
 
   /**
-   * Begins a survey, or joins the one that is running on the same subject. All who wait for it get the same findings.
-   * @param answer called once, when all members have answered, or after `SURVEY_MS_MAX` at the latest
-   * @param isWanted limits the members that a new survey asks
+   * Begins a survey, or shares the one that is running on the same subject. All its callers get the same findings.
+   * @param answer called once, when all members have responded, or after `SURVEY_MS_MAX` at the latest
+   * @param isWanted limits the members that a new survey queries
    */
   ask(
     subject: SurveySubject,
@@ -143,7 +143,7 @@ export class Surveys {
       {
         deadlineMs: nowMs + SURVEY_MS_MAX,
         awaited: findings.silent,
-        // News of masters is wanted most when a member has just failed, so it does not wait for that member.
+        // A survey of masters is needed most when a member has just failed, so it does not wait for that member.
         isGivenUp: (member) => subject === 'masters' && (!health.isPresent(member) || health.isSuspect(member)),
         attempt: (send) => {
           const lacksReports = subject !== 'members' && !this.#reports.isListener
@@ -164,7 +164,7 @@ export class Surveys {
 
 /**
  * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members
- * later in the list may be cut off by `SURVEY_DIALS_MAX`.
+ * later in the list may be omitted because of `SURVEY_DIALS_MAX`.
  */
 export function membersToAsk(
   { cluster, health }: ClusterContext,
@@ -177,10 +177,10 @@ export function membersToAsk(
   return [...new Set([...holders, ...map.members.map(({ id }) => id)])].filter((member) => {
     const peer = cluster.peerOf(member)
     if (peer === undefined || member === cluster.selfMember || !isWanted(member)) return false
-    // A member whose disk hangs does not count as present, but it can still answer.
+    // A member whose disk hangs does not count as present, but it can still respond.
     if (!health.isPresent(member)) return health.isHanging(member) && cluster.isAccepted(peer)
     // While replicas move, the master may be a member that the map no longer lists for the partition. So in a full
-    // mesh, all members are asked.
+    // mesh, all members are queried.
     const isFullMesh = health.isConnected(member) !== undefined
     if (isFullMesh) return true
     if (subject === 'partitions' && !holders.has(member)) return false

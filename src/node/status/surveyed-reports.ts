@@ -17,8 +17,8 @@ import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
 
 /**
- * This node's answer to a survey, in which a node asks the other members about their condition and the partitions that
- * they are master of.
+ * This node's response to a survey, in which a node queries the other members about their condition and the partitions
+ * that they are master of.
  */
 export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnswer {
   const mastered: MasteredPartition[] = []
@@ -80,7 +80,7 @@ function ownCondition(view: NodeView): NodeCondition {
 /** The reports of `memberReports`, with what each member has said about itself. */
 export function surveyedMembers(view: NodeView, { conditions, silent }: Findings): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
-  // `cannotReach` lists only running members. A member counts as running if it answered this survey, or answers
+  // `cannotReach` lists only running members. A member counts as running if it responded to this survey, or responds to
   // indirect probes.
   const running = new Map(
     (cluster.map?.members ?? []).flatMap(({ id, name, peer }) =>
@@ -145,7 +145,7 @@ function standingClaim(view: NodeView, findings: Findings, partition: PartitionI
 }
 
 /**
- * The claims that this node has without a survey: from its own replica, the master's last report, and the last answer
+ * The claims that this node has without a survey: from its own replica, the master's last report, and the last response
  * to a client's request.
  */
 function ownClaims({ cluster, replicas, rebalancer, gateway }: NodeView, partition: PartitionId): MasterClaim[] {

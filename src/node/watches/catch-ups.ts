@@ -12,18 +12,15 @@ import { rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch, WatchOwner } from './watch.js'
 
-/**
- * For every so many bytes that the readers' queues may take, one pull or page may be under way. The other watches take
- * turns.
- */
+/** One pull or page read may be in flight per this many bytes of the readers' queue budget. The other watches wait. */
 const READ_BYTES = 4 * 1024 * 1024
 /**
- * So many more may be pulls that have asked all nodes in vain. These wait up to five seconds for a silent node, and
- * seldom get any changes.
+ * This many extra pulls may be in flight if they have already tried all nodes without success. They wait up to five
+ * seconds for an unresponsive node, and seldom get changes.
  */
 const DOUBTFUL_PULLS_MAX = 240
 /**
- * A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to leave out. Others
+ * A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to coalesce. Others
  * do not read ahead.
  */
 const READ_AHEAD_BYTES = 1024 * 1024
@@ -33,7 +30,7 @@ interface CatchUp {
   readonly watch: Watch
   readonly position: Position
   readonly index: TargetIndex<Watch>
-  /** After a reset, while the state is being read. */
+  /** Reads the current state after a reset. Undefined at other times. */
   state: PresentState | undefined
   /**
    * After a reset, once the state is read: the position from which on all keys that it left out have been delivered.
@@ -54,23 +51,23 @@ export interface CatchUpsParts {
 }
 
 /**
- * The watches that are not at the position of the live feed. Each pulls what it lacks, at the pace of its reader. It
- * also takes the feed's changes for the partitions in which it has caught up, so that it catches up in one after the
- * other. At equal positions, it joins the feed.
+ * Advances the watches that are not at the position of the live feed. Each pulls what it lacks, as fast as its reader
+ * consumes. It also takes the feed's changes for the partitions in which it has caught up, so that it catches up in one
+ * after the other. At equal positions, it joins the feed.
  */
 export class CatchUps {
   readonly #parts: CatchUpsParts
   readonly #readsMax: number
   /**
    * While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At
-   * twice as many, readers are cut off.
+   * twice as many, slow readers' watches are ended.
    */
   readonly #crowdedBytes: number
   readonly #all = new Map<Watch, CatchUp>()
-  /** Those that may be able to take a step, and those that only wait for their turn to read. */
+  /** The watches that may be able to advance, and those that only wait for a permit to read. */
   readonly #due = new Set<CatchUp>()
   readonly #queued = new Set<CatchUp>()
-  /** Those with a pull or a page under way, also if the watch has left since it asked for the page. */
+  /** The watches with a pull or page read in flight, including those removed since they requested the page. */
   readonly #reading = new Set<CatchUp>()
 
   /** @param queuesBytesMax `NodeTuning.watchQueuesBytesMax` */
@@ -82,7 +79,7 @@ export class CatchUps {
 
   /**
    * The watch continues from `position`, of which it makes a copy.
-   * @param state what it has to get first, after a reset
+   * @param state the state to deliver first, after a reset
    */
   add(watch: Watch, position: Position, state?: PresentState): void {
     watch.stage = state === undefined ? 'catching-up' : 'resetting'
@@ -133,7 +130,7 @@ export class CatchUps {
     }
   }
 
-  /** Delivers a span, unless one of its buckets is not there yet. @returns that bucket */
+  /** Delivers a span, unless the watch is behind its start in some bucket. @returns that bucket */
   #take(catchUp: CatchUp, span: ChangeSpan): Bucket | undefined {
     const { position, watch } = catchUp
     const lowest = position.lowest(span.range)
@@ -163,8 +160,8 @@ export class CatchUps {
   }
 
   /**
-   * What is read for a reader that pauses has to wait, and counts against the node's limit. That only pays if changes
-   * may then be left out.
+   * Whether to read more for a watch. Data for a paused reader is queued against the node's limit, which only pays if
+   * changes can be coalesced.
    */
   #wantsMore({ watch, state }: CatchUp): boolean {
     return watch.latestOnly && state === undefined

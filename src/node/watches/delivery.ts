@@ -19,7 +19,7 @@ export interface Audience {
 /**
  * Delivers the changes that are new for an audience, and advances its position. The caller has to check that the
  * position is at least `span.after` in all buckets of the span.
- * @param shouldStop is asked before each event. The position then stays before that event
+ * @param shouldStop is called before each event. The position then stays before that event
  */
 export function deliver(
   { range, upTo, changes }: ChangeSpan,
@@ -81,7 +81,9 @@ function changesByWatch(
   return byWatch
 }
 
-/** What the watches of one scope share of an event: its position, and the parcels with all its changes. */
+/**
+ * The parts of an event that the watches of one scope share: its position, and the shared events with all its changes.
+ */
 interface Shared {
   readonly position: string | undefined
   plain?: Parcel
@@ -89,8 +91,8 @@ interface Shared {
 }
 
 /**
- * The parcels of one event. All watches get the same object for a change, so that a door such as HTTP can encode it
- * once.
+ * Builds the shared objects of one event. All watches get the same object for a change, so that an endpoint such as
+ * HTTP can encode it once.
  */
 class Parcels {
   readonly #event: readonly Change[]

@@ -21,12 +21,12 @@ interface Round {
 }
 
 /**
- * Finds the present revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but
- * only reads that begin after they have asked.
+ * Finds the current revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but
+ * only reads that begin after their request.
  */
 export class Heads {
   readonly #read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void
-  /** At most one round is under way for a scope. Watches that ask meanwhile wait for the next one. */
+  /** At most one round is in progress for a scope. Watches that arrive meanwhile wait for the next one. */
   readonly #rounds = new Map<Scope, Round>()
   readonly #waiting = new Map<Scope, HeadCallback[]>()
   #isDue = false
@@ -78,7 +78,7 @@ export class Heads {
   }
 
   /**
-   * During a split or merge, two answers may cover a bucket. Both are recent enough. The wider one counts, so that a
+   * During a split or merge, two responses may cover a bucket. Both are recent enough. The wider one counts, so that a
    * position never lies before a clear in some of the clear's buckets and after it in others: the reader would lose the
    * keys that it has got for the latter.
    */

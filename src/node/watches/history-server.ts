@@ -8,24 +8,24 @@ import { contains, overlaps } from './ranges.js'
 import type { WatchedBuckets } from './watched-buckets.js'
 
 /**
- * A pull is answered after at most this many ms even if nothing has changed, to show that the replica and its master
- * are alive.
+ * A pull gets a response after at most this many ms even if nothing has changed, to show that the replica and its
+ * master are alive.
  */
 export const PULL_WAIT_MS = 2000
 /**
- * Waiting pulls are checked this often, in ms. They are answered together, so an idle node sends one frame for all its
- * partitions.
+ * Waiting pulls are checked this often, in ms. Their responses are sent together, so an idle node sends one frame for
+ * all its partitions.
  */
 const CHECK_EVERY_MS = PULL_WAIT_MS / 2
 /**
- * A replica whose state may be older than this many ms has no living master. The replica of an idle group may go two
- * seconds without news. With a longer election timeout than the default, three of these count instead.
+ * A replica whose state may be older than this many ms has no live master. The replica of an idle group may go two
+ * seconds without a heartbeat. With a longer election timeout than the default, the limit is three election timeouts.
  */
 export const MASTERLESS_MS = 3000
-/** The most pulls of one node that may wait: twice the number of partitions. Further ones are refused. */
+/** The most pulls of one node that may wait: twice the number of partitions. Further ones are rejected. */
 const WAITING_PER_PEER_MAX = 2048
 /**
- * Once the answers of a turn have this many changes or bytes, the remaining pulls wait for the next turn, so that
+ * Once the responses of a turn have this many changes or bytes, the remaining pulls wait for the next turn, so that
  * clients' writes can pass.
  */
 const TURN_CHANGES_MAX = 20_000
@@ -37,15 +37,15 @@ interface WaitingPull {
   readonly dueMs: number
 }
 
-/** Records what this node's replicas apply, and answers the pulls of all nodes, this one included. */
+/** Records what this node's replicas apply, and serves the pulls of all nodes, this one included. */
 export class HistoryServer {
   readonly #node: ClusterContext
   readonly #history: History
   readonly #watched: WatchedBuckets
-  /** Sends an answer to a node, which may be this one. */
+  /** Sends a response to a node, which may be this one. */
   readonly #transmit: (to: PeerId, answer: PullAnswer) => void
   readonly #masterlessMs: number
-  /** Pulls that are looked at in this turn, and pulls that wait for a change. */
+  /** Pulls that are examined in this turn, and pulls that wait for a change. */
   #ready: WaitingPull[] = []
   #waiting: WaitingPull[] = []
   readonly #countByPeer = new Map<PeerId, number>()
@@ -78,7 +78,7 @@ export class HistoryServer {
     this.#wake(span.range)
   }
 
-  /** Has all waiting pulls looked at again in this turn. */
+  /** Re-evaluates all waiting pulls in this turn. */
   wakeAll(): void {
     if (this.#waiting.length > 0) this.#checkAtMs = 0
   }
@@ -101,7 +101,7 @@ export class HistoryServer {
     this.#ready.push({ from, request, dueMs: request.mayWait ? nowMs + PULL_WAIT_MS - CHECK_EVERY_MS : nowMs })
   }
 
-  /** To be called in every turn, after entries have been applied. */
+  /** Serves the pulls that are ready. To be called in every turn, after entries have been applied. */
   answer(nowMs: number): void {
     if (nowMs >= this.#checkAtMs) {
       this.#ready = this.#ready.concat(this.#waiting)
@@ -137,7 +137,7 @@ export class HistoryServer {
     )
   }
 
-  /** The answer to a pull, or undefined if it has to wait. */
+  /** The response to a pull, or undefined if it has to wait. */
   #find(
     { request: { recoveryCount, bucket, after, range }, dueMs }: WaitingPull,
     nowMs: number

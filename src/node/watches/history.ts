@@ -19,7 +19,7 @@ import { hasBucket, isSameRange } from './ranges.js'
 
 const KIB = 1024
 /**
- * A chunk is closed once its changes have this many bytes, and an answer to a pull takes no further chunk. Decoding
+ * A chunk is closed once its changes have this many bytes, and a response to a pull takes no further chunk. Decoding
  * that much takes about 1 ms.
  */
 const CHUNK_BYTES = 256 * KIB
@@ -29,8 +29,8 @@ const CHUNK_BYTES = 256 * KIB
  */
 const CHUNK_BYTES_MIN = 4 * KIB
 /**
- * With this limit, the changes of one revision fit in a frame: a transaction has up to 4 MiB itself, but could replace
- * 128 MiB.
+ * Limits the previous values of one revision. With this limit, the changes of one revision fit in a frame: a
+ * transaction has up to 4 MiB itself, but could replace 128 MiB.
  */
 const PREVIOUS_BYTES_MAX = 3 * KIB * KIB
 /** At most this many chunks are deleted in one turn, which takes a few ms. */
@@ -65,7 +65,7 @@ export class History {
   readonly #memoryBytesMax: number
   readonly #open = new Map<PartitionId, OpenChunk>()
   #openBytes = 0
-  /** Oldest first. */
+  /** The chunks, oldest first. */
   #chunks: Chunk[]
   #bytes: number
   #nextSequence: number
@@ -164,7 +164,7 @@ export class History {
     this.#chunks.push(chunk)
     this.#bytes += chargedBytes(chunk)
     if (commit.freeSpace !== 'ample') {
-      chunk.record = [Buffer.concat(record)] // its parts would keep whole log entries in memory
+      chunk.record = [Buffer.concat(record)] // copy: the parts would keep entire log entries in memory
       return
     }
     commit.putParts(historyChangesKey(sequence), record)
@@ -195,7 +195,7 @@ export class History {
 
   /**
    * Deletes the oldest chunks while the history is too large. The newest one stays in any case, for the watches that
-   * are about to ask for it.
+   * are about to request it.
    */
   trim(): void {
     const { commit } = this.#node

@@ -16,7 +16,7 @@ interface Lane {
   pull: Pull | undefined
 }
 
-/** `Watches` implements this interface. */
+/** Receives the live feed's events. `Watches` implements this interface. */
 export interface LiveFeedOwner {
   /** These buckets are being watched, so their history has to be kept. */
   watching(range: BucketRange): void
@@ -42,7 +42,7 @@ export class LiveFeed {
   readonly #owner: LiveFeedOwner
   readonly #watchCounts = new Map<Scope, number>()
   readonly #scopeCounts = new Uint32Array(BUCKET_COUNT)
-  /** No two have a bucket in common. */
+  /** The lanes, whose bucket ranges are disjoint. */
   readonly #lanes = new Set<Lane>()
   #isPlanned = true
 
@@ -74,14 +74,14 @@ export class LiveFeed {
     return (this.#scopeCounts[bucket] = (this.#scopeCounts[bucket] as number) + by)
   }
 
-  /** The buckets for which the feed has no replica with a living master at the moment. */
+  /** The buckets for which the feed has no replica with a live master at the moment. */
   get troubled(): BucketRange[] {
     return [...this.#lanes].flatMap(({ pull }) =>
       pull === undefined || pull.troubledSinceMs === Infinity ? [] : pull.wanted.range
     )
   }
 
-  /** Forgets the pulls that are under way. */
+  /** Forgets the pulls that are in flight. */
   restart(): void {
     for (const lane of this.#lanes) this.#close(lane)
     this.#isPlanned = false
@@ -115,7 +115,7 @@ export class LiveFeed {
     this.#lanes.delete(lane)
   }
 
-  /** Opens a lane, unless these buckets are none or are not followed. */
+  /** Opens a lane, unless the range is empty or not followed. */
   #open(first: number, last: number): void {
     if (first > last) return
     const lane: Lane = { range: rangeOf(first, last), pull: undefined }

@@ -1,11 +1,11 @@
-/** How far a watch has come: for each of its buckets, the revision up to which all changes were delivered. */
+/** A watch's progress: for each of its buckets, the revision up to which all changes were delivered. */
 import { BUCKET_COUNT, DecodeError, Reader, toBucket, Writer } from '../../base/index.js'
 import type { Bucket, BucketRange, ClusterId, KvErrorDetail } from '../../base/index.js'
 import { crc32 } from '../../core/disk-format/index.js'
 
-/** A position with more bytes than this comes with marks only. */
+/** A position longer than this many bytes is sent only with `mark` events. */
 const SHORT_LENGTH_MAX = 512
-/** No position is longer: a range for each bucket, of at most ten bytes, in base64. */
+/** The maximum length of a position: a range for each bucket, of at most ten bytes, in base64. */
 const TEXT_LENGTH_MAX = 14_000
 /** An error shows this many characters of a position. */
 const SHOWN_LENGTH_MAX = 60
@@ -93,7 +93,10 @@ export class Position {
   }
 }
 
-/** What revisions belong to. They cannot be compared with those of another cluster, or with those before a recovery. */
+/**
+ * The cluster and recovery count to which revisions belong. Revisions cannot be compared with those of another cluster,
+ * or with those before a recovery.
+ */
 export interface Timeline {
   readonly clusterId: ClusterId
   readonly recoveryCount: number
@@ -105,8 +108,8 @@ const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
 /**
  * A position as text: base64url of varints. After the timeline and `gapsHash` come, for each range of buckets with one
  * revision, its distance from the range before, its size less one, and the revision. A range continues across the gaps
- * of the scope. A checksum detects a typo or a cut. The count of recoveries comes first because it is small, so that
- * the text begins with a letter, and not with a `-` as flags do.
+ * of the scope. A checksum detects a typo or truncation. The count of recoveries comes first because it is small, so
+ * that the text begins with a letter, and not with a `-` as flags do.
  */
 export const encodePosition = (position: Position, scope: Scope, timeline: Timeline): string =>
   toText(written(position, scope, timeline, Infinity))
@@ -118,7 +121,7 @@ export function encodeShortPosition(position: Position, scope: Scope, timeline: 
   return writer.length > bytesMax ? undefined : toText(writer)
 }
 
-/** Stops as soon as it has written more than `bytesMax`. */
+/** Encodes a position. Stops as soon as it has written more than `bytesMax`. */
 function written(position: Position, scope: Scope, { clusterId, recoveryCount }: Timeline, bytesMax: number): Writer {
   const writer = new Writer(64).varint(recoveryCount).varint(clusterTag(clusterId)).varint(scope.gapsHash)
   const { buckets } = scope

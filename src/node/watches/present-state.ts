@@ -40,7 +40,7 @@ export class PresentState {
   }
 
   /**
-   * Reads the next page, which may be empty. Not to be called once `isComplete`, or before the last call is answered.
+   * Reads the next page, which may be empty. Not to be called once `isComplete`, or before the last call has completed.
    */
   next(done: (page: StatePage) => void): void {
     const { database, kind, text, bucket } = this.#targets[this.#at] as Target

@@ -7,31 +7,32 @@ import type { Gateway } from '../requests/gateway.js'
 import { MASTERLESS_MS, PULL_WAIT_MS } from './history-server.js'
 import { hasBucket } from './ranges.js'
 
-/** A pull fails if no replica with a living master was found for this many ms. */
+/** A pull fails if no replica with a live master was found for this many ms. */
 export const GIVE_UP_MS = 5000
 /**
- * A node that takes this many ms longer to answer than it may wait is passed over, unless a large answer is arriving.
+ * A node is skipped if its response is this many ms later than the pull's maximum wait, unless a large response is
+ * arriving.
  */
 const ANSWER_MS_MAX = 1500
 /**
- * While large values arrive from a node, its answer is awaited for up to this many ms. They may also be those of other
- * requests.
+ * While large values arrive from a node, its response is awaited for up to this many ms. They may also be those of
+ * other requests.
  */
 const LARGE_ANSWER_MS_MAX = 30_000
 /**
- * Milliseconds between two rounds in which all nodes are asked. Pulls are checked for timeouts as often while one of
- * them is in trouble.
+ * Milliseconds between two rounds in which all nodes are queried. Pulls are checked for timeouts as often while one of
+ * them finds no replica with a master.
  */
 const RETRY_MS = 100
 /**
- * Milliseconds between rounds once two have not found the changes, and only a silent node may have them. Hundreds of
- * pulls may wait like that.
+ * Milliseconds between rounds once two have not found the changes, and only an unresponsive node may have them.
+ * Hundreds of pulls may wait like that.
  */
 const DOUBTFUL_RETRY_MS = 500
-/** Pulls are checked for timeouts this often while all is well, in ms. */
+/** Pulls are checked for timeouts this often while all are healthy, in ms. */
 const CHECK_EVERY_MS = 500
 /**
- * Beside a partition's replicas, at most this many other nodes are asked. One of them may have had a replica that was
+ * Beside a partition's replicas, at most this many other nodes are queried. One of them may have had a replica that was
  * moved away.
  */
 const FORMER_REPLICAS_MAX = 32
@@ -42,31 +43,31 @@ export type PullResult =
   | { readonly kind: 'gone' }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
-/** What is pulled: see `PullRequest`. */
+/** The changes to pull: see `PullRequest`. */
 export interface Wanted {
   readonly bucket: Bucket
   readonly after: Revision
   readonly range: BucketRange
 }
 
-/** One search for the next changes of a bucket. It asks one node after the other. */
+/** One search for the next changes of a bucket. It queries one node after the other. */
 export class Pull {
   readonly wanted: Wanted
   readonly done: (result: PullResult) => void
-  /** The request that is under way. Its id is 0 between two rounds. */
+  /** The id of the request in flight, or 0 between two rounds. */
   id = 0
   peer: PeerId | undefined
   sentMs = 0
   dueMs = 0
   arrivedBytes = 0
-  /** The nodes that were asked in this round. */
+  /** The nodes that were queried in this round. */
   asked: PeerId[] = []
   /** Whether a replica has said that it is past the revision, and whether it had said so before this round began. */
   isForgotten = false
   wasForgotten = false
-  /** Whether a node has not answered in this round. It may have the changes. */
+  /** Whether a node has not responded in this round. It may have the changes. */
   isAnySilent = false
-  /** Since when no replica with a master has answered, or Infinity if the last answer came from one. */
+  /** Since when no replica with a master has responded, or Infinity if the last response came from one. */
   troubledSinceMs = Infinity
 
   constructor(wanted: Wanted, done: (result: PullResult) => void) {
@@ -88,7 +89,7 @@ export class Pulls {
   readonly #self: PeerId
   readonly #all = new Set<Pull>()
   readonly #byId = new Map<number, Pull>()
-  /** By bucket: the other node that last answered for it. */
+  /** By bucket: the other node that last responded for it. */
   readonly #sources = new Map<Bucket, PeerId>()
   #checkAtMs = Infinity
   #nowMs = 0
@@ -157,7 +158,8 @@ export class Pulls {
       this.#passOver(pull, 'elsewhere')
       return
     }
-    // After a quiet time, this node is asked first again: it may have got a replica, or its replica may have caught up.
+    // After an idle period, this node is queried first again: it may have got a replica, or its replica may have caught
+    // up.
     if (from === this.#self || (span.upTo === after && pull.troubledSinceMs === Infinity)) this.#sources.delete(bucket)
     else this.#sources.set(bucket, from)
     this.#finish(pull, { kind: 'span', span })
@@ -183,7 +185,7 @@ export class Pulls {
     if (next !== undefined) this.#ask(pull, next)
     else if (pull.wasForgotten && !pull.isAnySilent) this.#finish(pull, { kind: 'gone' })
     else {
-      // One round does not show that the changes are gone: a node may have applied them after it was asked.
+      // One round does not show that the changes are gone: a node may have applied them after it was queried.
       pull.dueMs = nowMs + (pull.wasForgotten ? DOUBTFUL_RETRY_MS : RETRY_MS)
       pull.wasForgotten = pull.isForgotten
       pull.isAnySilent = false
@@ -193,7 +195,7 @@ export class Pulls {
     }
   }
 
-  /** The next node to ask in this round, or undefined if the round is over. */
+  /** The next node to query in this round, or undefined if the round is over. */
   #next({ wanted, asked, isForgotten }: Pull): PeerId | undefined {
     const { cluster, transport } = this.#node
     if (!asked.includes(this.#self)) return this.#self

@@ -1,16 +1,14 @@
 import { keyText } from '../../base/index.js'
 import type { KeyChange, WatchEvent, WatchReader } from '../../ports/index.js'
 
-/**
- * About the bytes of memory that an event or a change takes beside keys and values, and those of a place in a queue.
- */
+/** The approximate memory overhead, in bytes, of an event or change, and of a queue entry. */
 const OBJECT_BYTES = 256
 const PLACE_BYTES = 16
 
 /** An event for one reader or for many. If it has to wait in several queues, it is in memory once. */
 export class Parcel {
   event: WatchEvent
-  /** 0 until the event has to wait for the first time. */
+  /** The event's size in memory. 0 until the event is first queued. */
   bytes = 0
   queueCount = 0
 
@@ -90,7 +88,7 @@ export class ReaderQueue {
     return this.#all.total
   }
 
-  /** Whether the reader has asked for a pause. */
+  /** Whether the reader has requested a pause. */
   get isBlocked(): boolean {
     return this.#isBlocked
   }

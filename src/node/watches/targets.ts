@@ -1,5 +1,5 @@
 import { keyText } from '../../base/index.js'
-/** What a watch is about: checks its targets, and finds the watches that a change concerns. */
+/** Validates a watch's targets (keys and prefixes), and finds the watches that a change concerns. */
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
 import { bucketOf, tagBucket } from '../../core/placement/index.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'

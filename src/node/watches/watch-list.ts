@@ -8,7 +8,7 @@ import { distinctTargets, targetsProblem } from './targets.js'
 import type { Target } from './targets.js'
 import { Watch } from './watch.js'
 
-/** About the bytes of memory that a watch takes, and those that each of its targets adds beside its key. */
+/** The approximate memory of a watch in bytes, and the overhead of each target besides its key. */
 const WATCH_BYTES = 1024
 const TARGET_BYTES = 512
 
@@ -44,7 +44,7 @@ export class WatchList {
     return [...this.#byReader.values()]
   }
 
-  /** The watches for whose readers events wait. */
+  /** The watches that have queued events. */
   withQueues(): Watch[] {
     return [...this.queued.readers].flatMap((reader) => this.get(reader) ?? [])
   }
@@ -59,7 +59,7 @@ export class WatchList {
     return this.#groups.values()
   }
 
-  /** Adds a watch, or says why it is refused. @param markAtMs when its first regular mark is due at the latest */
+  /** Adds a watch, or says why it is rejected. @param markAtMs when its first regular mark is due at the latest */
   add(request: WatchRequest, reader: WatchReader, markAtMs: number): Watch | KvErrorDetail {
     const problem = targetsProblem(request.targets)
     if (problem !== undefined) return problem

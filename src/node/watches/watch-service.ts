@@ -32,8 +32,8 @@ export class WatchService implements ChangeListener, OwnWatches {
   readonly #pulls: Pulls
   readonly #watches: Watches
   /**
-   * Calls and answers. They are handled at the end of a turn, because readers may take long, and other nodes should not
-   * wait for that.
+   * Queued calls and responses. They are handled at the end of a turn, because readers may take long, and other nodes
+   * should not wait for that.
    */
   #work: Array<() => void> = []
   #map: ClusterMap | undefined
@@ -111,7 +111,9 @@ export class WatchService implements ChangeListener, OwnWatches {
     this.#server.wakeAll()
   }
 
-  /** For the node's own watches, which skip the state after a reset. May be called between turns. */
+  /**
+   * Handles a call for the node's internal watches, which skip the state after a reset. May be called between turns.
+   */
   takeOwn(call: WatchCall): void {
     this.take(call, true)
     this.#node.scheduler.requestTurn()

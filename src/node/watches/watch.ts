@@ -14,15 +14,15 @@ export class Watch {
   readonly requester: Requester | undefined
   readonly queue: ReaderQueue
   /**
-   * - `starting`: it waits for the present revisions of its buckets (`Heads`).
+   * - `starting`: it waits for the current revisions of its buckets (`Heads`).
    * - `resetting`: between `reset` and `current`, in `CatchUps`. Its events have no positions.
    * - `catching-up`: it has a position of its own, in `CatchUps`.
    * - `live`: its position is that of the `LiveFeed`.
    */
   stage: 'starting' | 'resetting' | 'catching-up' | 'live' | 'ended' = 'starting'
-  /** Whether it goes on from the present after `reset`, with a mark in place of the state and `current`. */
+  /** Whether the watch continues from the present after `reset`, with a mark in place of the state and `current`. */
   skipsState = false
-  /** Rises whenever the watch starts again, so that answers for an earlier start can be ignored. */
+  /** Incremented whenever the watch starts again, so that responses for an earlier start can be ignored. */
   startCount = 0
 
   constructor(
@@ -44,7 +44,7 @@ export class Watch {
   }
 }
 
-/** Is told when a watch cannot continue. `Watches` implements this interface. */
+/** Is notified when a watch cannot continue. `Watches` implements this interface. */
 export interface WatchOwner {
   /** The changes that the watch needs next are gone. */
   reset(watch: Watch): void

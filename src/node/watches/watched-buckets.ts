@@ -7,7 +7,7 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 /** For how many ms a partition's history is kept and continued after its last watch. */
 export const KEPT_MS = 3_600_000
 /**
- * A watch asks for this many ms more than `KEPT_MS`, and asks again when they have passed. The remaining times are
+ * A watch requests retention for this many ms beyond `KEPT_MS`, and renews it at this interval. The remaining times are
  * stored as often.
  */
 const RENEW_EVERY_MS = 60_000
@@ -22,7 +22,7 @@ export class WatchedBuckets {
   readonly #untilMs = new Float64Array(BUCKET_COUNT).fill(-Infinity)
   #isAnyWatched = false
   #storeAtMs = Infinity
-  /** Whether a watch of this node has extended a time, and the peers do not know yet. */
+  /** Whether a watch of this node has extended a retention time, and the peers do not know yet. */
   #isUntold = false
   /** Peers that have to be told even if they are not connected. */
   readonly #dialled = new Set<PeerId>()
@@ -44,7 +44,7 @@ export class WatchedBuckets {
     return false
   }
 
-  /** These buckets are being watched at the moment. @returns whether that has extended their time */
+  /** Renews the history retention of these buckets. @returns whether it was extended */
   renew(range: BucketRange, nowMs: number): boolean {
     for (let bucket: number = range.first; bucket <= range.last; bucket++) {
       if ((this.#untilMs[bucket] as number) >= nowMs + KEPT_MS) continue
@@ -60,7 +60,7 @@ export class WatchedBuckets {
     for (const peer of replicas) this.#dialled.add(peer)
   }
 
-  /** Takes over what another node knows. */
+  /** Merges the watched ranges that another node has reported. */
   heard(watched: readonly WatchedRange[], nowMs: number): void {
     for (const { range, forMs } of watched) {
       const untilMs = nowMs + Math.min(forMs, KEPT_MS + RENEW_EVERY_MS)

@@ -23,12 +23,13 @@ import type { WatchGroup } from './watch-list.js'
 const MIB = 1024 * 1024
 /**
  * Marks are sent after this many ms, at the next check. Together that is less than the ten seconds that clients are
- * promised.
+ * guaranteed.
  */
 const MARK_EVERY_MS = 8000
 const CHECK_EVERY_MS = 1000
 /**
- * A live watch is cut off if more than this many bytes wait behind its reader's next event when further changes arrive.
+ * A live watch is ended as too slow if more than this many bytes wait behind its reader's next event when further
+ * changes arrive.
  */
 const QUEUE_BYTES_MAX = 4 * MIB
 
@@ -83,7 +84,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     return this.#list.size
   }
 
-  /** What the live watches are about. */
+  /** The keys and prefixes of the live watches. */
   targets(): Iterable<Omit<Target, 'bucket'>> {
     return this.#feed.index.targets()
   }
@@ -131,7 +132,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
       })
   }
 
-  /** Calls back once the present revisions of the watch's buckets are known, and the live feed follows them. */
+  /** Calls back once the current revisions of the watch's buckets are known, and the live feed follows them. */
   #withHead(watch: Watch, next: (head: Position) => void): void {
     const startCount = ++watch.startCount
     this.#heads.ask(watch.scope, (head) => {
@@ -177,7 +178,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   }
 
   reset(watch: Watch): void {
-    // Its reader may have got later events without a position, and would get these again.
+    // The watch's reader may have got later events without a position, and would get these again.
     if (watch.skipsState) watch.queue.position = 'start'
     this.#leave(watch, 'starting')
     this.#withHead(watch, (head) => {

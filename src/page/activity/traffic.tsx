@@ -27,7 +27,7 @@ const FIGURES: readonly Figure[] = [
   { title: 'Failures per second', valueOf: (rates) => rates.failuresPerSecond, format: formatCount }
 ]
 
-/** The rates and latencies of the whole cluster, each with its curve. */
+/** The cluster's request rates and latencies, each with a chart. */
 export function Traffic({
   activity: { data, error, samples }
 }: {
@@ -58,10 +58,10 @@ export function Traffic({
 
 const WIDTH = 200
 const HEIGHT = 40
-/** The curve is interrupted where samples are further apart. */
+/** The chart has a gap where two samples are more than this many ms apart. */
 const GAP_MS = 4 * POLL_MS
 
-/** From zero to the highest value, with the present at the right edge. */
+/** A line chart scaled from zero to the highest value, with the present at the right edge. */
 function Curve({ samples, figure }: { readonly samples: readonly Sample[]; readonly figure: Figure }): JSX.Element {
   const endMs = samples.at(-1)?.atMs ?? 0
   const spanMs = Math.max(POLL_MS, endMs - (samples[0]?.atMs ?? 0))

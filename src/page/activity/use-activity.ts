@@ -2,7 +2,7 @@ import { useMemo } from 'preact/hooks'
 import type { Activity, Json, Rates } from '../../overview/index.js'
 import { type Loaded, useJson } from '../api/index.js'
 
-/** Each request makes the node ask all others, and the rates are means over several seconds anyway. */
+/** Each request makes the node query all others, and the rates are means over several seconds anyway. */
 export const POLL_MS = 2000
 const HISTORY_MS = 300_000
 
@@ -17,7 +17,7 @@ export interface ActivityWithHistory extends Loaded<Json<Activity>> {
   readonly samples: readonly Sample[]
 }
 
-/** Outlives the views, so that the curves go on in the next one. */
+/** Kept outside the components, so that the charts continue after a change of view. */
 let samples: readonly Sample[] = []
 
 /** Polls `/v1/activity`, and remembers the totals of the last minutes. */

@@ -14,7 +14,7 @@ const SHORT_LIST_COUNT = 8
 export function ActivityView(): JSX.Element {
   const activity = useActivity()
   const hasContact = useStore(live).error === undefined
-  /** The lists stand still on request, so that they can be read out, and a key can be clicked. */
+  /** The user can pause the lists, to have them read out or to click a key. */
   const [paused, setPaused] = useState<Report>()
   const [isLong, setIsLong] = useState(false)
   const whole = paused ?? activity.data

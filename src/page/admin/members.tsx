@@ -19,12 +19,12 @@ function State({ member: { health, leaving, revoked } }: { readonly member: Memb
   )
 }
 
-/** Lets a member leave, or stay after all. */
+/** The member list, with buttons to start or cancel a leave. */
 export function Members(): JSX.Element {
   const { overview } = useStore(live)
   const [chosen, setAsked] = useState<Member>()
-  // What Leave does depends on the member's health when it is confirmed. Only the question, leave or stay, remains as
-  // it was asked.
+  // What Leave does depends on the member's health when it is confirmed. Only the action, leave or stay, is fixed when
+  // the dialog opens.
   const asked = chosen && {
     ...chosen,
     ...overview?.members.find(({ name }) => name === chosen.name),

@@ -29,7 +29,7 @@ const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
   { title: 'To copy', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
 ]
 
-/** Changes the number of partitions: a dry run, then the plan to its end. */
+/** Changes the number of partitions: a dry run, then the plan's execution. */
 export function Scale(): JSX.Element {
   const { overview } = useStore(live)
   const plan = overview?.plan ?? undefined

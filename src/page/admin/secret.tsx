@@ -10,7 +10,7 @@ interface Props {
   readonly children: ComponentChildren
 }
 
-/** Shows what the cluster will never show again. */
+/** Shows a new token or invite, which cannot be retrieved later. */
 export function SecretDialog({ title, label, secret, onClose, children }: Props): JSX.Element {
   const field = useRef<HTMLTextAreaElement>(null)
   const [outcome, setOutcome] = useState('')

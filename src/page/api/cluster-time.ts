@@ -6,7 +6,7 @@ import { requestJson } from './requests.js'
 let aheadMs = 0
 
 /**
- * The time by which keys and tokens expire, in ms since 1970. The component is rendered again each second. The
+ * The time by which keys and tokens expire, as Unix time in ms. The component is rendered again each second. The
  * browser's own clock may be far off.
  */
 export function useClusterTime(): number {
@@ -15,7 +15,7 @@ export function useClusterTime(): number {
     setNowMs(Date.now() + aheadMs)
   }
   useWhileVisible(async (signal) => {
-    // The shell says if the node is gone.
+    // Errors are ignored here, because the shell reports an unreachable node.
     const status = await requestJson<{ time: { estimateMs: number } }>('/status', { signal }).catch(() => undefined)
     if (status !== undefined) aheadMs = status.time.estimateMs - Date.now()
     tick()

@@ -6,9 +6,9 @@ const EVENT_LENGTH_MAX = 64 * 1024 * 1024
 
 /**
  * Reads server-sent events until the node ends the stream. `EventSource` is of no use, because it cannot send a token.
- * @param onEvents called for each piece that arrives, also if it has no whole event, such as a comment that keeps the
- * connection alive
- * @throws {ApiError} if the stream is refused or breaks, or `signal` aborts
+ * @param onEvents called for each chunk that arrives, also if it has no complete event, such as a comment that keeps
+ * the connection alive
+ * @throws {ApiError} if the stream is rejected or breaks, or `signal` aborts
  */
 export async function readEvents(
   path: string,

@@ -28,15 +28,15 @@ export function useWhileVisible(work: (signal: AbortSignal) => Promise<void>, in
 }
 
 export interface Loaded<Answer> {
-  /** The last answer. It stays if a later request fails. */
+  /** The last response. It stays if a later request fails. */
   readonly data: Answer | undefined
   readonly error: ApiError | undefined
   readonly reload: () => void
 }
 
 /**
- * Gets JSON, and again `everyMs` after each answer. An undefined `path` gets nothing. A refusal for lack of rights is
- * not repeated.
+ * Fetches JSON, and again `everyMs` after each response. An undefined `path` fetches nothing. A permission error is not
+ * retried.
  */
 export function useJson<Answer>(path: string | undefined, everyMs = Infinity): Loaded<Answer> {
   const [state, setState] = useState<{ path?: string; data?: Answer | undefined; error?: ApiError }>({})
@@ -76,7 +76,7 @@ export interface Action {
   readonly run: (work: () => Promise<void>) => void
 }
 
-/** The state of what a button or a form does. */
+/** Tracks the busy and error state of a button's or form's action. */
 export function useAction(): Action {
   const [state, setState] = useState<{ isBusy: boolean; error?: ApiError }>({ isBusy: false })
   const isRunning = useRef(false)

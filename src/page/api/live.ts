@@ -7,15 +7,12 @@ import { pause } from './pause.js'
 import { ApiError, asApiError, requestJson, unreachable } from './requests.js'
 import { Store, useStore } from './store.js'
 
-/**
- * What the page knows of the cluster. Views read it with `useStore(live)`; the shell keeps the one stream that feeds
- * it.
- */
+/** The web UI's cluster state. Views read it with `useStore(live)`; the shell keeps the one stream that feeds it. */
 export interface Live {
   /** The last overview, which is stale while there is an `error`. */
   readonly overview: Json<Overview> | undefined
   readonly error: ApiError | undefined
-  /** With an `error`: when the node last sent anything, in ms since 1970. */
+  /** With an `error`: when the node last sent anything, as Unix time in ms. */
   readonly heardAtMs?: number
   /**
    * Whether the overview follows a time without a stream, so that what has changed in it may have changed much earlier.
@@ -27,12 +24,12 @@ export const live = new Store<Live>({ overview: undefined, error: undefined })
 
 const RETRY_MS = 1000
 /**
- * The node sends something every second or two. A frozen node, or one behind a cut, leaves the connection open, so only
- * its silence tells.
+ * The node sends something every second or two. A frozen or isolated node leaves the connection open, so only a timeout
+ * detects it.
  */
 const SILENCE_MS_MAX = 4000
 
-/** A hidden tab has no stream, but its title and icon should still tell the truth. */
+/** A hidden tab has no stream, so it polls at this interval to keep its title and icon current. */
 const GLANCE_EVERY_MS = 10_000
 
 let heardAtMs = 0

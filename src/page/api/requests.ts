@@ -1,6 +1,6 @@
 import { refusal, token } from './session.js'
 
-/** An error as the node words it. Without an answer, `status` is 0 and `code` is `unreachable`. */
+/** An error from the node's API. Without a response, `status` is 0 and `code` is `unreachable`. */
 export class ApiError extends Error {
   readonly status: number
   readonly code: string
@@ -25,19 +25,22 @@ export interface RequestOptions {
   /** A body to be sent as JSON. */
   readonly json?: unknown
   readonly signal?: AbortSignal
-  /** How long the node may work on it, if that is longer than its default timeout. */
+  /** How long the node may work on the request, if that is longer than its default timeout. */
   readonly waitMs?: number
-  /** For a `POST` that changes nothing, so that its error does not say that it may have. */
+  /** Marks a read-only `POST`, so that its error does not warn of an unknown outcome. */
   readonly isRead?: boolean
 }
 
-/** A frozen node accepts connections and never answers. This is longer than the node's own default timeout. */
+/**
+ * The timeout for response headers, because a frozen node accepts connections and never responds. Longer than the
+ * node's own default timeout.
+ */
 const HEAD_WITHIN_MS = 20_000
 
 /**
  * Sends a request with the token. `path` is such as `/v1/members`, and is resolved against the page's address, which
  * may have a proxy's prefix.
- * @returns the answer if its status is 2xx
+ * @returns the response if its status is 2xx
  * @throws {ApiError} otherwise, also if `signal` has aborted
  */
 export async function request(
@@ -77,7 +80,7 @@ export async function request(
   throw error
 }
 
-/** `request`, for an answer in JSON. */
+/** Like `request`, and parses the response as JSON. */
 export async function requestJson<Answer>(path: string, options: RequestOptions = {}): Promise<Answer> {
   const response = await request(path, { ...options, headers: { Accept: 'application/json', ...options.headers } })
   try {

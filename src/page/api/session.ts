@@ -15,10 +15,10 @@ export function storedText(area: 'sessionStorage' | 'localStorage', name: string
   }
 }
 
-/** The token that is sent with every request. It ends with the tab. */
+/** The token that is sent with every request. It is forgotten when the tab closes. */
 export const token = storedText('sessionStorage', 'gokeydb.token')
 
-/** The node's words while it answers 401. The shell then shows the sign-in form in place of the view. */
+/** The node's error message while it responds with 401. The shell then shows the sign-in form in place of the view. */
 export const refusal = new Store<string | undefined>(undefined)
 
 /** Whether the dialog for another token is open. */

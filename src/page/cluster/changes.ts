@@ -9,11 +9,11 @@ type Member = Json<OverviewMember>
 export interface Change {
   readonly tone: 'info' | 'ok' | 'warning' | 'critical'
   readonly text: string
-  /** Where on the ring. */
+  /** The affected bucket ranges on the ring. */
   readonly places: ReadonlyArray<Partition['buckets']>
 }
 
-/** Changes of one kind between more pairs of nodes than this are told in one line. */
+/** Changes of one kind between more pairs of nodes than this are summarised in one line. */
 const LINES_PER_KIND_MAX = 3
 
 /** What has happened from one overview to the next, causes before their effects. */
@@ -52,7 +52,7 @@ function planChanges(before: Seen['plan'], after: Seen['plan']): Change[] {
   }
 }
 
-/** The words that follow one name, and those that follow several. */
+/** The text of each member event, in singular and plural. */
 const MEMBER_NEWS = {
   joined: ['ok', 'has joined', 'have joined'],
   alive: ['ok', 'is back', 'are back'],
@@ -70,7 +70,7 @@ function newsOf(before: Member | undefined, after: Member | undefined): News | u
   if (after === undefined) return 'removed'
   if (after.revoked) return before?.revoked === true ? undefined : 'revoked'
   if (after.health === 'unknown') return undefined
-  // The word that a member has started again can come before its connection.
+  // Gossip about a member's restart can arrive before its connection is up.
   if (after.health === 'suspect' && (before?.health === 'dead' || before?.health === 'left')) return undefined
   if (after.health === 'alive' && (before === undefined || before.health === 'unknown')) return 'joined'
   if (after.health !== before?.health) return after.health
@@ -105,8 +105,8 @@ const without = (names: readonly string[], others: readonly string[]): string | 
   listed(names.filter((name) => !others.includes(name))) || undefined
 
 /**
- * A hand-over also leaves a partition without a master for a moment. That is a fault only if one of these members has
- * failed, or if keys cannot be used.
+ * A leadership transfer also leaves a partition without a master for a moment. That is a fault only if one of these
+ * members has failed, or if keys cannot be used.
  */
 const isFault = ({ health, members }: Seen, names: readonly string[]): boolean =>
   health.status === 'critical' || members.some((member) => member.health !== 'alive' && names.includes(member.name))

@@ -1,4 +1,4 @@
-/** Far apart, and without the red that means trouble. Further nodes get hues a golden angle apart. */
+/** Distinct hues for nodes, without red, which marks faults. Further nodes get hues a golden angle apart. */
 const HUES = [258, 178, 80, 310, 135, 222, 50, 345]
 const GOLDEN_ANGLE = 137.5
 /** Names of nodes that are long gone are forgotten when there are this many. */

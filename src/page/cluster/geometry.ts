@@ -37,13 +37,13 @@ export const bucketAt = (x: number, y: number): number =>
 export const pointAt = (radius: number, angle: number): string =>
   `${Math.round(radius * Math.sin(angle) * 100) / 100} ${Math.round(-radius * Math.cos(angle) * 100) / 100}`
 
-/** The path of a piece of a band. Pieces that are wide enough leave a gap to their neighbours. */
+/** The SVG path of a sector of a band. Wide sectors leave a gap to their neighbours. */
 export function sector({ first, last }: Buckets, { inner, outer }: Band, hasGaps = true): string {
   const size = last - first + 1
   const gap = !hasGaps || size < 8 ? 0.05 : size < 32 ? 0.6 : 1.5 // never 0: an arc cannot end where it begins
   const from = (radius: number): string => pointAt(radius, angleOf(first) + gap / radius)
   const to = (radius: number): string => pointAt(radius, angleOf(last + 1) - gap / radius)
-  if (size <= 4) return `M${from(outer)}L${to(outer)} ${to(inner)} ${from(inner)}Z` // looks the same, and is drawn faster
+  if (size <= 4) return `M${from(outer)}L${to(outer)} ${to(inner)} ${from(inner)}Z` // straight edges look the same here, and draw faster
   const isLarge = Number(size > BUCKET_COUNT / 2)
   return `M${from(outer)}A${outer} ${outer} 0 ${isLarge} 1 ${to(outer)}L${to(inner)}A${inner} ${inner} 0 ${isLarge} 0 ${from(inner)}Z`
 }

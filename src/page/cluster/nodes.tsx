@@ -12,9 +12,9 @@ const STATES: Readonly<Record<Member['health'], readonly [Tone, string]>> = {
   left: ['warning', 'shut down'],
   unknown: ['info', 'not seen']
 }
-/** A longer table scrolls, so it begins with the nodes that are in trouble. */
+/** A longer table scrolls, so it begins with the unhealthy nodes. */
 const UNSCROLLED_COUNT_MAX = 8
-/** Of the members without copies, this many are named. */
+/** At most this many members without replicas are listed by name. */
 const NAMED_COUNT_MAX = 20
 
 interface NodesProps {

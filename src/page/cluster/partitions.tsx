@@ -24,7 +24,7 @@ const COLUMNS: ReadonlyArray<Column<Json<OverviewPartition>>> = [
   { title: 'Term', cell: ({ term }) => term ?? '–', isNumber: true }
 ]
 
-/** The ring, or the same as a table. */
+/** Shows the partitions as a ring or as a table. */
 export function Partitions({
   overview,
   chosenNode

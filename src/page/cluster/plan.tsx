@@ -29,7 +29,7 @@ const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
   { title: 'To copy', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
 ]
 
-/** A plan that is under way. The overview tells at once that there is one; only its progress is polled. */
+/** Shows a scaling plan in progress. The overview tells at once that there is one; only its progress is polled. */
 export function RunningPlan({
   plan: { state, from, to }
 }: {
@@ -89,7 +89,8 @@ function Progress({
 }: {
   readonly plan: Json<PlanReport>
 }): JSX.Element {
-  // The mean of both, as in `gokeydb scale`: splits copy nothing, and one move may copy most of the bytes.
+  // The mean of the progress in steps and in bytes, as in `gokeydb scale`: splits copy nothing, and one move may copy
+  // most of the bytes.
   const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
   const share = shares.reduce((sum, each) => sum + each / shares.length, 0)
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs ?? undefined

@@ -5,15 +5,15 @@ import { type Change, changesBetween } from './changes.js'
 
 export interface SeenChange extends Change {
   readonly id: number
-  /** In ms since 1970. */
+  /** Unix time in ms. */
   readonly atMs: number
-  /** Whether it happened at some time before `atMs`, while the tab was hidden or had no contact. */
+  /** Whether the change happened at some time before `atMs`, while the tab was hidden or had no contact. */
   readonly isLate: boolean
 }
 
 const KEPT_COUNT_MAX = 100
 
-/** The newest first. They are gathered whichever view is shown. */
+/** Recent changes, newest first. They are collected in every view. */
 export const recent = new Store<readonly SeenChange[]>([])
 
 let last = live.value.overview

@@ -26,10 +26,12 @@ type Role = 'master' | 'slave' | 'arriving' | 'down' | 'masterless'
 /** With more partitions there is no space for their numbers, or for the names of their masters. */
 const NUMBERED_COUNT_MAX = 32
 const NAMED_COUNT_MAX = 16
-/** With more, the colours of the nodes would blur to grey. Only trouble and the chosen node then stand out. */
+/**
+ * With more partitions, the colours of the nodes would blur to grey. Only faults and the chosen node then stand out.
+ */
 export const COLOURED_COUNT_MAX = 128
 const LETTER_WIDTH = 7.5
-/** As long as the animation `cluster-mark`. */
+/** The duration of the CSS animation `cluster-mark`. */
 const MARK_MS = 6000
 const MARK_COUNT_MAX = 4
 const KEY_STEPS: Readonly<Record<string, number>> = {
@@ -185,7 +187,7 @@ function Labels({
     Math.min(100, angleOf(buckets.last - buckets.first + 1) * radius - 8) / LETTER_WIDTH
   )
   const degrees = (angle * 180) / Math.PI + (Math.cos(angle) < 0 ? 180 : 0) // never upside down
-  // The names in a cluster tend to differ at their ends.
+  // Keeps the end of a long name, where node names tend to differ.
   const name =
     master === null
       ? 'no master'

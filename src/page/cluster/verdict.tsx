@@ -10,21 +10,18 @@ const HEADLINES = {
 
 const BAR_COUNT_MAX = 5
 
-/** The node puts commands between quotes. */
+/** Marks up the commands in a message, which the node puts between quotes. */
 const withCommands = (text: string): Array<string | JSX.Element> =>
   text.split(/"(gokeydb [^"]*)"/).map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))
 
-/**
- * Whether all is well, and if not, what is wrong and what happens next. A stale verdict does not pass for a current
- * one.
- */
+/** Shows the cluster's health, any findings, and what happens next. A stale status is marked as such. */
 export function Verdict({
   health: { status, summary, findings },
   members = [],
   isStale
 }: {
   readonly health: Health
-  /** Those that are copying get a bar. */
+  /** Members that are receiving snapshots get a progress bar. */
   readonly members?: Json<Overview>['members']
   readonly isStale: boolean
 }): JSX.Element {

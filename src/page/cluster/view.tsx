@@ -19,7 +19,7 @@ export function ClusterView(): JSX.Element | null {
   if (overview === undefined) return error === undefined ? <p class="empty">Connecting…</p> : null
   const isStale = error !== undefined
   const names = overview.members.map(({ name }) => name).sort(byName)
-  for (const name of names) colourOf(name) // in this order, so that the pages of all nodes have the same colours
+  for (const name of names) colourOf(name) // sorted, so that every node's web UI has the same colours
   const chosenNode = names.find((name) => name === wantedNode)
   return (
     <>
@@ -42,7 +42,7 @@ export function ClusterView(): JSX.Element | null {
   )
 }
 
-/** The plan's card and its button go away while they may have the focus. */
+/** Preserves the keyboard focus when the plan's card or its button disappears. */
 function Cards({ children }: { readonly children: ComponentChildren }): JSX.Element {
   return (
     <div ref={useKeptFocus()} class="stack">

@@ -13,7 +13,7 @@ export const NO_BYTES = '' as Bytes
 export const KEY_BYTES_MAX = 1024
 export const VALUE_BYTES_MAX = 1024 * 1024
 
-/** A call takes only so many arguments. */
+/** Bytes are converted in chunks, because a function call takes a limited number of arguments. */
 const CHUNK_BYTES = 8192
 const ASCII = /^[^\u0080-\uffff]*$/
 /** By default a decoder drops a byte order mark, which would change the value. */
@@ -71,8 +71,8 @@ const HIDDEN = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u
 const ESCAPE = /\\x([0-9a-fA-F]{2})/
 
 /**
- * A key for people, in which each byte that is no visible character is `\xNN`. `parseKey` is the inverse, so different
- * keys never get the same text.
+ * Formats a key for display. Each byte that is not part of a visible character becomes `\xNN`. `parseKey` is the
+ * inverse, so different keys never get the same text.
  */
 export function keyText(key: Bytes): string {
   return key.replace(CHARACTER, (bytes, at: number) => {

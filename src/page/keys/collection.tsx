@@ -24,17 +24,17 @@ interface Props {
   readonly database: Database
   readonly name: Bytes
   readonly kind: Kind
-  /** Another object after each reading of the key. */
+  /** The key's state. Each read creates a new object, which reloads the elements. */
   readonly stored: Stored
   readonly mayWrite: boolean
-  /** The buttons for the key as a whole. */
+  /** The buttons that act on the key, not on an element. */
   readonly actions: JSX.Element
   readonly refresh: () => Promise<void>
-  /** The form or row that had the focus is gone. */
+  /** Called after an edit, when the form or row that had the focus is gone. */
   readonly onEdited: () => void
 }
 
-/** The places of all pages up to the one that is shown, or else the element that the user looks for. */
+/** The cursors of all pages up to the one that is shown, or else the element that the user looks for. */
 interface Wanted {
   readonly places: readonly string[]
   readonly found?: Bytes
@@ -54,7 +54,7 @@ async function load({ database, name, kind, stored: { revision } }: Props, wante
       const [count, reply] = (await database.run([[kind.counter, name], command])) as [number, Reply]
       return { ...elementsOf(reply), wanted, count, revision }
     } catch (thrown) {
-      // Large elements exceed the limit of a reply.
+      // Retries with a smaller page, because large elements can exceed the reply size limit.
       if (asApiError(thrown).code !== 'bad_request' || size < 4) throw thrown
     }
   }
@@ -85,7 +85,7 @@ function useElements(props: Props, wanted: Wanted): { loaded?: Loaded; error?: A
   return state
 }
 
-/** One page of a collection. Only that is read, so its size does not matter. */
+/** Shows one page of a collection. Only that page is read, so the collection may have any size. */
 export function CollectionView(props: Props): JSX.Element {
   const { database, name, kind, mayWrite, actions, refresh, onEdited } = props
   const [wanted, setWanted] = useState(FIRST_PAGE)

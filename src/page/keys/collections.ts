@@ -1,4 +1,4 @@
-/** The Redis commands with which the page reads and changes each type of collection. */
+/** The Redis commands with which the web UI reads and changes each type of collection. */
 import { type Bytes, NO_BYTES } from './bytes.js'
 
 export type CollectionType = 'hash' | 'list' | 'set' | 'zset' | 'stream'
@@ -14,7 +14,7 @@ export interface Element {
   readonly fields?: readonly Element[]
 }
 
-/** `next` is the place of the next page, if there is one. */
+/** `next` is the cursor of the next page, if there is one. */
 export interface Elements {
   readonly elements: readonly Element[]
   readonly next?: string | undefined
@@ -39,9 +39,9 @@ export interface Kind {
   /** @param place `0` for the first page */
   page(key: Bytes, place: string, count: number): Query
   find(key: Bytes, text: Bytes): Query
-  /** Its reply is 0 if the element exists already. */
+  /** The command that adds an element. Its reply is 0 if the element already exists. */
   add(key: Bytes, element: Element): Command
-  /** These never leave the key empty on the way, which would drop its expiry. */
+  /** The commands that edit an element. They never empty the collection in between, which would drop its expiry. */
   change?(key: Bytes, before: Element, after: Element): Command[]
   remove(key: Bytes, element: Element): Command[]
 }
@@ -58,7 +58,7 @@ const scanned =
     return { elements: elementsOf(found), next: cursor === '0' ? undefined : cursor }
   }
 
-/** For a range that has asked for one element more than `count`, to see whether there is a next page. */
+/** Builds a page from a range query that requested `count` + 1 elements to detect a next page. */
 const ranged = (elements: Element[], count: number, placeOf: (next: Element) => string | number): Elements => ({
   elements: elements.slice(0, count),
   next: elements[count] && String(placeOf(elements[count]))
@@ -107,7 +107,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     find: (key, index) => [['LINDEX', key, index], (value) => ifFound(value !== null, named(index, value))],
     add: (key, { value }) => ['RPUSH', key, value],
     change: (key, { name }, { value }) => [['LSET', key, name, value]],
-    // Redis removes only by value, so the element first gets one that no other has.
+    // Redis removes only by value, so the element first gets a unique value.
     remove: (key, { name }) => {
       const mark = crypto.getRandomValues(new Uint32Array(4)).join('-')
       return [

@@ -15,7 +15,7 @@ export interface Stored {
   /** Only for a collection. */
   readonly type: CollectionType | undefined
   readonly revision: number
-  /** In ms since 1970, by the cluster's clock. */
+  /** Unix time in ms, by the cluster's clock. */
   readonly expiresAt: number | undefined
 }
 
@@ -64,8 +64,8 @@ function replyOf(json: ReplyJson): Reply {
 }
 
 /**
- * Every method throws an `ApiError`. A change that is given a revision throws `condition_failed` if the key has
- * another; 0 stands for a missing key.
+ * The HTTP client for one database. Every method throws an `ApiError`. A change that is given a revision throws
+ * `condition_failed` if the key has another; 0 stands for a missing key.
  */
 export class Database {
   readonly number: number
@@ -97,7 +97,7 @@ export class Database {
     return { value: fromJson(value, encoding), type, revision, expiresAt }
   }
 
-  /** Runs Redis commands at one moment. Those that write come with the key that they change. */
+  /** Executes Redis commands atomically. For writes, `changed` names the key and its expected revision. */
   async run(commands: readonly Command[], changed?: { key: Bytes; revision: number | 'any' }): Promise<Reply[]> {
     const { replies } = await requestJson<{ replies: ReplyJson[] }>('/v1/commands', {
       method: 'POST',

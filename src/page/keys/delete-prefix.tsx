@@ -5,7 +5,7 @@ import { Button, Dialog, Field, Notice, Problem, announce, counted } from '../pa
 import { type Bytes, KEY_BYTES_MAX, keyText, parseKey } from './bytes.js'
 import type { Database } from './database.js'
 
-/** With this many keys counted, the user knows enough, and need not wait for the rest. */
+/** Once this many keys are counted, the user need not wait for the full count. */
 const ENOUGH_KEY_COUNT = 100_000
 const TYPING_MS = 300
 

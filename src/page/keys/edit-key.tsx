@@ -24,9 +24,9 @@ export const unlessConflict = (change: Promise<unknown>): Promise<boolean> =>
 interface FormProps {
   readonly value: Bytes
   readonly format: Format
-  /** Without it, the form has no field for the expiry. */
+  /** The hint of the expiry field. If absent, the form has no such field. */
   readonly expiryHint?: string
-  /** What stands above the value. */
+  /** Renders the content above the value. */
   readonly head: (isSaving: boolean) => ComponentChildren
   readonly isBlocked: boolean
   readonly onSave: (value: Bytes, ttlSeconds: number | undefined) => Promise<void>
@@ -83,7 +83,7 @@ export function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, 
 
 interface BytesProps {
   readonly label: string
-  /** As `keyText` writes it. */
+  /** The bytes, escaped by `keyText`. */
   readonly text: string
   readonly onChange: (text: string) => void
 }
@@ -176,7 +176,7 @@ export function EditKey({ database, name, began, stored, format, refresh, onEnd 
 
 interface NewProps {
   readonly database: Database
-  /** The beginning of the name. */
+  /** The initial text of the new key's name. */
   readonly prefix: Bytes
   readonly mayWrite: (key: Bytes) => boolean
   readonly onSaved: (key: Bytes) => void

@@ -6,7 +6,7 @@ import { Button, Field } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.js'
 import { scopesOf } from './rights.js'
 
-/** What the address says. */
+/** The state of the keys view that is kept in the URL. */
 export interface Place {
   readonly db: number
   readonly prefix: Bytes
@@ -29,7 +29,7 @@ const SEPARATORS = new Map([
 const databaseIn = (text: string): number | undefined =>
   /^\d{1,5}$/.test(text) && Number(text) <= DATABASE_MAX ? Number(text) : undefined
 
-/** What the address leaves out is the first that the token may read. */
+/** Parses the URL's parameters. Missing ones default to the first that the token may read. */
 export function placeIn(parameters: URLSearchParams, rights: Rights): Place {
   const bytesIn = (name: string): Bytes | undefined =>
     parameters.has(name) ? (parseKey(parameters.get(name) ?? '').slice(0, KEY_BYTES_MAX) as Bytes) : undefined
@@ -46,7 +46,7 @@ export function placeIn(parameters: URLSearchParams, rights: Rights): Place {
   }
 }
 
-/** The reverse of `placeIn`, without what goes without saying. */
+/** The inverse of `placeIn`. Omits default values. */
 export function parametersFor({ db, prefix, separators, key }: Place, rights: Rights): Record<string, string> {
   const usual = placeIn(new URLSearchParams(), rights)
   return {
@@ -57,10 +57,7 @@ export function parametersFor({ db, prefix, separators, key }: Place, rights: Ri
   }
 }
 
-/**
- * The text of an input whose value is taken a moment after the last keystroke, and which follows `shown` if that
- * changes otherwise.
- */
+/** Debounces a text input. The text follows `shown` if that changes from outside. */
 function useTyped(
   shown: string,
   means: (text: string) => string,

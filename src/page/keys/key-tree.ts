@@ -7,7 +7,7 @@ export interface ListedKey {
   /** Only for a collection. */
   readonly type?: string | undefined
   readonly revision: number
-  /** In ms since 1970, by the cluster's clock. */
+  /** Unix time in ms, by the cluster's clock. */
   readonly expiresAt?: number | undefined
 }
 
@@ -24,7 +24,7 @@ export type Scan = (
 /** A key, or a folder, whose `key` is its prefix with the separator. */
 export interface Entry extends ListedKey {
   readonly isFolder: boolean
-  /** Whether it was changed while it was shown. */
+  /** Whether the entry changed while it was shown. */
   readonly isChanged?: boolean
 }
 
@@ -58,7 +58,7 @@ class Folder {
   /** Where this page and those before it begin. */
   readonly starts: Bytes[]
   entries: Entry[] = []
-  /** Undefined if nothing follows. */
+  /** Where the next page begins. Undefined on the last page. */
   next: Bytes | undefined
   isLoading = true
   error: unknown
@@ -107,11 +107,11 @@ export class KeyTree {
   readonly #separators: string
   readonly #onChange: () => void
   readonly #root: Folder
-  /** By prefix, the oldest first. The root is not among them. */
+  /** The open folders by prefix, the oldest first. The root is not among them. */
   readonly #open = new Map<Bytes, Folder>()
   /**
-   * For each scan under way, the changes that have come since it began. They are applied again after it, because its
-   * answer may be older.
+   * For each scan in flight, the changes that have come since it began. They are applied again after it, because its
+   * response may be older.
    */
   readonly #journals = new Set<Change[]>()
   /** Folders that have lost a key, perhaps their last, and the folders that they are in. */
@@ -211,7 +211,7 @@ export class KeyTree {
     }
   }
 
-  /** Ends all scans, for good. */
+  /** Stops all scans permanently. */
   stop(): void {
     this.#isStopped = true
     this.#closeWhere(() => true)

@@ -1,12 +1,9 @@
-/**
- * Keeps the view of the keys current: by a watch while the changes are few enough, and otherwise by reading again and
- * again.
- */
+/** Keeps the view of the keys current: by a watch while the changes are few enough, and otherwise by polling. */
 import { pause } from '../api/pause.js'
 import type { Change } from './key-tree.js'
 import { withOwnSignal } from './tasks.js'
 
-/** `flooded`: more changes come than the page should take. `broken`: the watch has failed, and is tried again. */
+/** `flooded`: more changes come than the web UI should process. `broken`: the watch has failed, and is tried again. */
 export type Liveness = 'connecting' | 'live' | 'flooded' | 'broken'
 
 /**
@@ -28,26 +25,26 @@ export interface Follower {
 
 export interface LiveOptions {
   /**
-   * A watch sends every value, although the tree shows none. Beyond either of these limits in one second, reading again
-   * is cheaper for both sides.
+   * A watch sends every value, although the tree shows none. Beyond either of these limits in one second, polling is
+   * cheaper for both sides.
    */
   readonly changeCountMax: number
   readonly sizeBytesMax: number
-  /** The least pause between two readings without a watch. */
+  /** The minimum pause between two polls. */
   readonly pauseMs: number
-  /** How long to go without a watch after a flood. */
+  /** How long to poll instead of watching after the limits were exceeded. */
   readonly floodMs: number
 }
 
 const DEFAULTS: LiveOptions = { changeCountMax: 2000, sizeBytesMax: 8 * 1024 * 1024, pauseMs: 2000, floodMs: 15_000 }
 /**
- * The pause after a reading is this many times as long as the reading, so that an open page keeps a slow cluster busy
- * for only a fifth of the time.
+ * The pause after a poll is this many times as long as the poll, so that an open tab keeps a slow cluster busy for only
+ * a fifth of the time.
  */
 const PAUSE_FACTOR = 4
 
 /**
- * Runs until `signal` is aborted. A new watch is followed by a new reading, so it needs no position, and no change is
+ * Runs until `signal` is aborted. A new watch is followed by a reload, so it needs no position, and no change is
  * missed.
  */
 export async function followChanges(
@@ -89,7 +86,7 @@ async function watchOnce(
     if (second.changeCount > options.changeCountMax || second.sizeBytes > options.sizeBytesMax) abort.abort()
     else follower.apply(changes)
   }
-  // The error is not shown, because the reading that follows meets the same one if it lasts.
+  // The error is not shown, because the following reload reports it if it persists.
   await Promise.allSettled([watch(onChanges, signal)])
   return signal.aborted ? 'flooded' : 'broken'
 }

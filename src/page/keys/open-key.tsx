@@ -30,11 +30,11 @@ interface Props {
   readonly mayWrite: boolean
   readonly refresh: () => Promise<void>
   readonly onDeleted: () => void
-  /** The form that had the focus is gone. */
+  /** Called after an edit, when the form that had the focus is gone. */
   readonly onEdited: () => void
 }
 
-/** A key for reading. Each change begins with a button, and holds only for the revision that was shown then. */
+/** Displays a key. Each change begins with a button, and holds only for the revision that was shown then. */
 export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEdited }: Props): JSX.Element {
   const { isRead, stored, error } = useStore(open.state)
   const [doing, setDoing] = useState<{
@@ -188,7 +188,7 @@ function Facts({
   )
 }
 
-/** `onEnd` is called each second from then on: the key is gone by then, or else has been renewed. */
+/** Counts down to `atMs`, and then calls `onEnd` every second, because the key has either expired or been renewed. */
 function Countdown({ atMs, onEnd }: { readonly atMs: number; readonly onEnd: () => Promise<void> }): JSX.Element {
   const nowMs = useClusterTime()
   useEffect(() => {

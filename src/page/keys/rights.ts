@@ -1,5 +1,5 @@
 /**
- * What the user's token allows, so that the page offers only that. The node decides in any case
+ * What the user's token allows, so that the web UI offers only that. The node enforces the permissions
  * (`src/server/access/principal.ts`).
  */
 import type { Rights } from '../api/index.js'

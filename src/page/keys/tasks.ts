@@ -13,8 +13,8 @@ export function coalesced(work: () => Promise<void>): () => Promise<void> {
 }
 
 /**
- * Gives `work` a controller that is aborted with `outer`, and in any case afterwards. So a lasting `outer` collects no
- * listeners, and no stream stays open.
+ * Gives `work` a controller that is aborted with `outer`, and in any case afterwards. So a long-lived `outer` collects
+ * no listeners, and no stream stays open.
  */
 export async function withOwnSignal<Result>(
   outer: AbortSignal,

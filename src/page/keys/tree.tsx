@@ -13,7 +13,7 @@ interface TreeProps {
   readonly treeRef: Ref<HTMLUListElement>
   /** `movesFocus` is true after Enter. */
   readonly onOpenKey: (key: Bytes, movesFocus: boolean) => void
-  /** Tells which folder the user is at or in. */
+  /** Called with the prefix of the folder that is, or contains, the current row. */
   readonly onFolder: (prefix: Bytes) => void
 }
 
@@ -42,7 +42,8 @@ export function Tree({
   const [active, setActive] = useState({ id: openKey === undefined ? '' : rowId('key', openKey), index: 0 })
   const found = rows.findIndex((row) => row.id === active.id)
   const index = found === -1 ? Math.min(active.index, rows.length - 1) : found
-  // Its id changes with the row and not with the position, so a screen reader stays quiet while other rows come and go.
+  // An element's id changes with the row and not with the position, so a screen reader stays quiet while other rows
+  // come and go.
   const elementId = (row: Row | undefined): string | undefined => row && `${id}-${btoa(row.id)}`
   const isMoved = useRef(false)
   useEffect(() => {

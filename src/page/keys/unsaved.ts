@@ -2,10 +2,10 @@ import { useLayoutEffect } from 'preact/hooks'
 
 let hasUnsaved = false
 
-/** Asks the user if an edit would be lost. */
+/** Prompts for confirmation if an edit would be lost. */
 export const mayLeave = (): boolean => !hasUnsaved || confirm('Discard your edit? It is not saved.')
 
-/** While `isUnsaved`, the user is asked before following a link, reloading or closing the tab. */
+/** While `isUnsaved`, the user is prompted before following a link, reloading or closing the tab. */
 export function useUnsaved(isUnsaved: boolean): void {
   useLayoutEffect(() => {
     if (!isUnsaved) return undefined

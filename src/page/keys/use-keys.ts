@@ -11,7 +11,7 @@ import { coalesced } from './tasks.js'
 /** Changes are drawn together, this often. */
 const DRAW_MS = 200
 const EMPTY_FOLDERS_MS = 1000
-/** A change of only the expiry is not sent to watches. */
+/** The reload interval, needed because watches do not report a change of only the expiry. */
 const REREAD_MS = 10_000
 
 export interface Listing {
@@ -28,7 +28,7 @@ export interface OpenKey {
 
 interface Shown {
   readonly database: Database
-  /** Undefined if the token may not list it. */
+  /** Undefined if the token may not list the prefix. */
   readonly prefix: Bytes | undefined
   readonly separators: string
   readonly key: Bytes | undefined

@@ -15,7 +15,7 @@ import {
   sizeProblem
 } from './values.js'
 
-/** What the editor holds: a draft, or bytes that fit into no draft. */
+/** The editor's content: a draft, or raw bytes that no format can edit. */
 export type Content = Draft | { readonly format?: undefined; readonly value: Bytes }
 
 export const contentOf = (value: Bytes, format: Format): Content =>
@@ -26,7 +26,7 @@ export const readContent = (content: Content): ReturnType<typeof readDraft> =>
 
 interface EditorProps {
   readonly content: Content
-  /** What `readContent` makes of it. */
+  /** The result of `readContent(content)`. */
   readonly read: ReturnType<typeof readDraft>
   readonly onChange: (content: Content) => void
 }

@@ -8,7 +8,7 @@ const FORMAT_NAMES: Readonly<Record<Format, string>> = { text: 'Text', json: 'JS
 /** How much is shown at first, in characters or for hex in bytes. Each "Show more" makes it four times as much. */
 const SHOWN_AT_FIRST: Readonly<Record<Format, number>> = { text: 32_768, json: 32_768, hex: 4096 }
 const SHOWN_MAX = 4 * 1024 * 1024
-/** Each coloured token is an element. */
+/** Limits syntax highlighting, because each coloured token is a DOM element. */
 const COLOURED_TOKEN_COUNT_MAX = 5000
 
 /** Radio buttons for the formats. Those that are not in `possible` are disabled. */
@@ -42,7 +42,7 @@ export function FormatChoice({
   )
 }
 
-/** A value for reading. It keeps the user's format for as long as the value allows it. */
+/** Displays a value. It keeps the user's format for as long as the value allows it. */
 export function ValueView({
   value,
   label,

@@ -43,7 +43,7 @@ export function formatsOf(value: Bytes): [Format, ...Format[]] {
 export function* jsonTokens(json: string): Generator<string> {
   const next = /[[\]{}:,"]|[^\s[\]{}:,"]+/g
   for (let found = next.exec(json); found !== null; found = next.exec(json)) {
-    // A regular expression for a whole string can overflow the stack.
+    // Strings are scanned by hand, because a regular expression can overflow the stack on a long one.
     if (found[0] === '"')
       while (next.lastIndex < json.length && json[next.lastIndex++] !== '"')
         if (json[next.lastIndex - 1] === '\\') next.lastIndex++

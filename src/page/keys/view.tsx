@@ -40,7 +40,7 @@ function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
   const [doing, setDoing] = useState<'new' | 'delete'>()
   useLayoutEffect(() => {
     setDoing(undefined)
-  }, [db, key]) // also if the browser's history has changed them
+  }, [db, key]) // also after back or forward navigation
   const readable = {
     prefix: may('read', 'prefix')(prefix) ? prefix : undefined,
     key: key !== undefined && may('read', 'key')(key) ? key : undefined
@@ -55,18 +55,18 @@ function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
     recount()
     return reread()
   }
-  /** After a change of the open key. It does not wait for the tree, which may take a hundred scans. */
+  /** Reloads the open key after a change. Does not wait for the tree, which may take a hundred scans. */
   const refreshKey = async (): Promise<void> => {
     void refresh()
     await open?.reread()
   }
-  // Where the user is in the tree. It is only a proposal for the forms, so a change draws nothing.
+  // The current folder of the tree. It is only a default for the forms, so a change causes no render.
   const folder = useMemo(() => ({ prefix }), [db, prefix, separators])
   const { treeRef, headingRef, focus } = useFocus(key, doing === 'new')
 
   const show = (to: Partial<Place>): void => {
     const hash = hashFor('keys', parametersFor({ ...place, ...to }, rights))
-    if (!('key' in to)) return location.replace(hash) // typing a prefix makes no history
+    if (!('key' in to)) return location.replace(hash) // typing a prefix adds no history entry
     setDoing(undefined)
     location.hash = hash
   }

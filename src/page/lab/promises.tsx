@@ -6,7 +6,7 @@ import type { LabProps } from './use-lab.js'
 interface PromiseRow {
   readonly kind: ViolationKind
   readonly title: string
-  /** The field that counts how often the promise was put to the test and held, and the words for that. */
+  /** The counter of passed checks of this guarantee, and its label. */
   readonly evidence: 'foundAgain' | 'reads' | 'stayedAbsent'
   readonly what: string
 }
@@ -77,7 +77,7 @@ export function Promises({ report: { check }, isAway, send }: LabProps): JSX.Ele
   )
 }
 
-/** A promise counts as holding only once it has been put to the test. */
+/** A guarantee is shown as holding only once it has been tested. */
 function PromiseItem({
   row: { kind, title, evidence, what },
   check

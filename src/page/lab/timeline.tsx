@@ -8,10 +8,10 @@ import type { LabProps } from './use-lab.js'
 import { FAULTS, STATES } from './words.js'
 
 const FILE_NAME = 'lab.yaml'
-/** The bars have space for at least this, so that a first fault is seen to grow. */
+/** The minimum time span of the timeline, so that the first fault's bar visibly grows. */
 const SPAN_MS_MIN = 20_000
 
-/** `1:05` */
+/** Formats a duration as `1:05`. */
 const minutesOf = (ms: number): string =>
   `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1000) % 60).padStart(2, '0')}`
 

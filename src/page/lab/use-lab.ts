@@ -16,14 +16,14 @@ const POLL_MS = 400
 export interface LabRequest extends Pick<RequestOptions, 'query'> {
   readonly method: 'POST' | 'DELETE'
   readonly path: 'faults' | 'repair' | 'check'
-  /** What is announced if it succeeds. */
+  /** The message announced on success. */
   readonly done: string
 }
 
-/** What the cards of the lab get. */
+/** The props of the lab's cards. */
 export interface LabProps {
   readonly report: LabReport
-  /** Whether the node that serves the page can take no request now. */
+  /** Whether the node that serves the web UI is unavailable. */
   readonly isAway: boolean
   readonly send: (request: LabRequest) => void
 }
@@ -36,7 +36,7 @@ interface LabState {
 }
 
 /**
- * Polls the lab, which also keeps its check running. The answer to a change shows at once, because it may be the last
+ * Polls the lab, which also keeps its check running. The response to a change shows at once, because it may be the last
  * one for some seconds.
  */
 export function useLab(): LabState {
@@ -49,7 +49,7 @@ export function useLab(): LabState {
       const before = changeCount.current
       try {
         const answer = await requestJson<LabStatus>('/v1/lab', { signal })
-        if (before === changeCount.current) setStatus(answer) // otherwise it may be older than the answer to the change
+        if (before === changeCount.current) setStatus(answer) // otherwise the poll may predate the change
         setPollError(undefined)
         if (!answer.available) return
       } catch (thrown) {

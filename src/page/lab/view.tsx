@@ -17,7 +17,7 @@ export function LabView(): JSX.Element {
   if (status === undefined)
     return pollError === undefined ? <p class="empty">Connecting…</p> : <Problem error={pollError} />
   if (!status.available) return <NoLab needsAdmin={status.reason === 'needs_admin'} />
-  // In the same order as the cluster view.
+  // Assigns colours in the same order as the cluster view.
   for (const name of status.nodes.map((node) => node.name).sort(byName)) colourOf(name)
   const ownState = status.nodes.find(({ name }) => name === status.node)?.state
   const isDown = ownState === 'killed' || ownState === 'frozen'
@@ -35,8 +35,8 @@ export function LabView(): JSX.Element {
 }
 
 /**
- * The verdict is below the ring, so that the ring does not jump when findings come and go. Their advice is left out: it
- * is meant for real failures.
+ * The health summary is below the ring, so that the ring does not jump when findings come and go. Their advice is left
+ * out: it is meant for real failures.
  */
 function Cluster({ report: { node }, isDown }: { readonly report: LabReport; readonly isDown: boolean }): JSX.Element {
   const { overview, error } = useStore(live)

@@ -9,8 +9,7 @@ interface ButtonProps extends Omit<ButtonHTMLAttributes, 'class'> {
 
 export function Button({ kind = 'plain', isBusy = false, onClick, ...rest }: ButtonProps): JSX.Element {
   const click: ButtonProps['onClick'] = (event) => {
-    // The second half of a double click must not answer a question that the first half has brought up, such as
-    // "Delete anyway".
+    // The second click of a double click must not confirm a prompt that the first has opened, such as "Delete anyway".
     if (isBusy || (event.detail > 1 && (kind === 'danger' || kind === 'primary'))) event.preventDefault()
     else onClick?.(event)
   }

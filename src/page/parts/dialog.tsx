@@ -42,7 +42,7 @@ interface ConfirmProps extends DialogProps {
   readonly onConfirm: () => Promise<void>
 }
 
-/** Asks before something that cannot be undone. The focus begins on the button that does nothing. */
+/** A confirmation dialog for an irreversible action. The focus starts on the cancel button. */
 export function Confirm({ title, action, kind = 'danger', onConfirm, onClose, children }: ConfirmProps): JSX.Element {
   const { isBusy, error, run } = useAction()
   return (

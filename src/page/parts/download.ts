@@ -4,5 +4,5 @@ export function download(name: string, content: Blob): void {
   Object.assign(document.createElement('a'), { href, download: name }).click()
   setTimeout(() => {
     URL.revokeObjectURL(href)
-  }, 60_000) // no event tells when the browser has read it
+  }, 60_000) // no event tells when the browser has read the blob
 }

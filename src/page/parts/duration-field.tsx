@@ -12,7 +12,7 @@ interface Props {
   readonly onChange: (text: string) => void
 }
 
-/** Its form cannot be submitted unless it is empty or `parseDuration` understands it. */
+/** A duration input. Its form can be submitted only if the input is empty or `parseDuration` accepts it. */
 export function DurationField({ label, hint, value, onChange }: Props): JSX.Element {
   const seconds = parseDuration(value)
   const problem = seconds === undefined && value.trim() !== '' ? PROBLEM : undefined

@@ -15,5 +15,5 @@ export function formatBytes(sizeBytes: number): string {
   return `${formatCount(sizeBytes / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
 }
 
-/** The time of day, for milliseconds since 1970. */
+/** Formats Unix time in ms as a time of day. */
 export const formatTime = (atMs: number): string => clock.format(atMs)

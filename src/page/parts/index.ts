@@ -1,4 +1,4 @@
-/** What all views are built from. */
+/** The components that all views share. */
 export { Button, Field } from './controls.js'
 export { Confirm, Dialog, FormDialog } from './dialog.js'
 export { DurationField } from './duration-field.js'

@@ -12,7 +12,7 @@ export function useKeptFocus(): RefObject<HTMLDivElement> {
     const view = ref.current
     if (view === null) return undefined
     const cards = (): Element[] => [...view.querySelectorAll('.card')]
-    // By position, because another card may have taken the place.
+    // The card is remembered by position, because another card may replace it.
     let last: { readonly element: Element; readonly position: number } | undefined
     view.addEventListener('focusin', ({ target }) => {
       last = { element: target as Element, position: cards().findIndex((card) => card.contains(target as Element)) }

@@ -44,7 +44,7 @@ export interface Column<Row> {
 interface TableProps<Row> {
   /** The table's name for screen readers. */
   readonly label: string
-  /** The first one names the row. */
+  /** The first column is the row header. */
   readonly columns: ReadonlyArray<Column<Row>>
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string | number
@@ -52,7 +52,7 @@ interface TableProps<Row> {
   readonly empty?: string
 }
 
-/** On a narrow screen it scrolls sideways, also by keyboard. */
+/** A table that scrolls sideways on a narrow screen, also by keyboard. */
 export function Table<Row>({ label, columns, rows, keyOf, empty = 'None.' }: TableProps<Row>): JSX.Element {
   if (rows.length === 0) return <p class="empty">{empty}</p>
   const classOf = ({ isNumber }: Column<Row>): string | undefined => (isNumber === true ? 'number' : undefined)

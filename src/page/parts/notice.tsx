@@ -20,7 +20,7 @@ export function Notice({
   )
 }
 
-/** An error in the node's words, or nothing. If the token lacks a right, it offers to sign in with another. */
+/** Shows the node's error message, if any. If the token lacks a permission, it offers to sign in with another. */
 export function Problem({ error }: { readonly error: ApiError | undefined }): JSX.Element | null {
   if (error === undefined) return null
   return (

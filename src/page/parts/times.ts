@@ -10,7 +10,8 @@ export function parseDuration(text: string): number | undefined {
 }
 
 /**
- * In its two largest units: `1 h 5 min`. Parts of a second are rounded up, so that a countdown reaches 0 at its end.
+ * Formats a duration in its two largest units: `1 h 5 min`. Parts of a second are rounded up, so that a countdown
+ * reaches 0 at its end.
  */
 export function formatDuration(ms: number): string {
   const seconds = Math.ceil(ms / 1000)
@@ -30,5 +31,5 @@ export function formatDuration(ms: number): string {
         .join(' ')
 }
 
-/** The date and time in the user's zone, for milliseconds since 1970. */
+/** Formats Unix time in ms as a date and time in the user's time zone. */
 export const formatDate = (atMs: number): string => calendar.format(atMs)

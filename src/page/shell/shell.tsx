@@ -10,7 +10,7 @@ import { SignIn } from './sign-in.js'
 import { ThemeSwitch } from './theme.js'
 import { type View, VIEWS } from './views.js'
 
-/** What is around every view: navigation, signing in, and the stream of overviews. */
+/** The frame around every view: navigation, signing in, and the stream of overviews. */
 export function Shell(): JSX.Element {
   const { view: name } = useLocation()
   const view = VIEWS.find((each) => each.name === name) ?? VIEWS[0]
@@ -21,8 +21,8 @@ export function Shell(): JSX.Element {
   const shown = useRef(key)
   useLiveOverview(secret)
   useEffect(() => {
-    // A screen reader learns in this way that the view has changed. The sign-in form keeps the focus for as long as it
-    // is shown.
+    // Focusing the heading tells a screen reader that the view has changed. The sign-in form keeps the focus for as
+    // long as it is shown.
     if (shown.current !== key && refused === undefined) heading.current?.focus()
     shown.current = key
   }, [key])

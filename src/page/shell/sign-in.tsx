@@ -4,7 +4,7 @@ import { request, useAction } from '../api/index.js'
 import { changeToken } from '../api/session.js'
 import { Button, Field, Notice, Problem } from '../parts/index.js'
 
-/** Takes a token only after the node has accepted it. */
+/** The sign-in form. Stores a token only after the node has accepted it. */
 export function SignIn({ onCancel }: { readonly onCancel?: () => void }): JSX.Element {
   const [text, setText] = useState('')
   const { isBusy, error, run } = useAction()

@@ -4,7 +4,7 @@ import { storedText } from '../api/session.js'
 import { Button } from '../parts/index.js'
 
 const system = matchMedia('(prefers-color-scheme: dark)')
-/** Undefined follows the system. */
+/** The user's theme, or undefined to follow the system's. */
 const chosen = storedText('localStorage', 'gokeydb.theme')
 const isDark = new Store(false)
 

@@ -6,7 +6,7 @@ import { KeysView } from '../keys/view.js'
 import { LabView } from '../lab/view.js'
 
 export interface View {
-  /** In the address: `#/keys`. */
+  /** The view's name in the URL, as in `#/keys`. */
   readonly name: string
   readonly title: string
   readonly Content: FunctionComponent

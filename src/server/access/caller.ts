@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { isLoopbackAddress } from '../../net/sockets/index.js'
 
-/** What a connection itself says about its client. */
+/** The facts about a client that come from its connection, not from its requests. */
 export interface Caller {
   /** Undefined if the client has disconnected. */
   readonly address: string | undefined

@@ -10,11 +10,11 @@ export interface ClientQuota {
   readonly connectionsMax?: number | undefined
 }
 
-/** A client that has been quiet may use the rate of this many seconds at once. */
+/** The burst size: an idle client may use this many seconds' worth of its rate at once. */
 const BURST_SECONDS = 1
 /**
- * Bytes are counted after they have been sent, so a client can run into debt. It pays for that with at most this many
- * seconds.
+ * Bytes are counted after they have been sent, so a client can run into debt. The debt is capped at this many seconds'
+ * worth of its rate.
  */
 const DEBT_SECONDS_MAX = 60
 
@@ -24,15 +24,15 @@ const bucketFor = (perSecond: number | undefined): TokenBucket | undefined =>
     : new TokenBucket({ perSecond, burst: perSecond * BURST_SECONDS, debtMax: perSecond * DEBT_SECONDS_MAX })
 
 /**
- * What one client uses of this node, over all its connections and both protocols. A client is a token, or else an
+ * Tracks one client's usage of this node, over all its connections and both protocols. A client is a token, or else an
  * address.
  */
 export class Client implements Holder {
   /** For messages: `the token web`, `the address 10.0.0.7`. */
   readonly name: string
-  /** By the principal that was last admitted for it. */
+  /** Whether the principal that was last admitted for this client is an administrator. */
   isAdmin = false
-  /** By `Resource`. */
+  /** The amount of each `Resource` that the client holds. */
   readonly held = nothingHeld()
   readonly hasRates: boolean
   readonly #requests: TokenBucket | undefined

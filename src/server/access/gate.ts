@@ -11,11 +11,11 @@ import { hashOf, isOwnSecret, parseProof, withoutSecrets } from './secrets.js'
 import type { Proof } from './secrets.js'
 
 /**
- * A proof counts for this many ms before and after the time at which it was signed. The signer's clock may differ from
- * the cluster's.
+ * A signed proof of a member's key is valid for this many ms before and after the time at which it was signed. The
+ * signer's clock may differ from the cluster's.
  */
 const PROOF_MS = 60_000
-/** How often requests that last are checked for a token that has lapsed, in ms. */
+/** How often long-lived requests are checked for a revoked or expired token, in ms. */
 const RECHECK_MS = 250
 
 const HOW =
@@ -47,27 +47,27 @@ export interface GateOptions {
    * `all` (`--insecure`).
    */
   readonly trusts?: 'local' | 'none' | 'all'
-  /** The cluster's time, in ms since 1970. Without it, tokens that expire count as expired. */
+  /** The cluster's time, as Unix time in ms. Without it, tokens that expire count as expired. */
   readonly timeMs?: () => number
-  /** Without it, no proof of a member's key is accepted. */
+  /** Verifies signatures. If unset, no proof of a member's key is accepted. */
   readonly verify?: Signatures['verify']
-  /** Without it, clients have no quota. */
+  /** If unset, clients have no quota. */
   readonly limits?: Limits
 }
 
-/** What a request has brought along. */
+/** The credentials that a request presents. */
 export interface Presented {
   readonly secret?: string | undefined
-  /** Only in the Redis protocol. */
+  /** The user name. Only the Redis protocol has one. */
   readonly user?: string | undefined
   /** Whether a proxy has passed the request on. */
   readonly isForwarded?: boolean
 }
 
-/** Finds out who a client is, from the tokens in this node's copy of the cluster map. It asks no other node. */
+/** Authenticates clients against the tokens in this node's copy of the cluster map, without contacting other nodes. */
 export class Gate {
   readonly limits: Limits
-  /** For all lines that clients can cause. */
+  /** The rate-limited logger for all lines that clients can trigger. */
   readonly log: QuietLog
   readonly #node: Pick<NodeApi, 'accessList'>
   readonly #options: Required<Omit<GateOptions, 'limits'>>
@@ -75,7 +75,7 @@ export class Gate {
   #byHash = new Map<string, Principal>()
   /** The secrets that were found valid, so that a request costs no hash. At most one for each token. */
   readonly #bySecret = new Map<string, Principal>()
-  /** The principals of connections with a certificate. They lapse with their token, and with that certificate. */
+  /** The principals of connections with a certificate. Each becomes invalid when its token or certificate does. */
   readonly #certified = new WeakMap<Caller, Principal>()
   readonly #lasting = new Set<() => void>()
   #timer: NodeJS.Timeout | undefined
@@ -92,8 +92,8 @@ export class Gate {
   }
 
   /**
-   * The client, or why it is refused. A token counts before a certificate, and both count even where none is needed, so
-   * that their limits can be tried on one's own machine.
+   * Returns the client's principal, or the reason for rejecting it. A token takes precedence over a certificate. Both
+   * apply even where none is required, so that their restrictions can be tested locally.
    */
   identify(caller: Caller, { secret, user, isForwarded = false }: Presented): Principal | KvErrorDetail {
     if (secret !== undefined && isOwnSecret(secret)) return this.#holderOf(secret, user)
@@ -110,7 +110,7 @@ export class Gate {
     return secret !== undefined ? UNKNOWN : trusts === 'none' ? ALL_NEED_TOKEN : REMOTE_NEEDS_TOKEN
   }
 
-  /** Calls `end` once, soon after the principal has lapsed. @returns a function that cancels this */
+  /** Calls `end` once, soon after the principal has become invalid. @returns a function that cancels this */
   whenLapsed({ lapse }: Principal, end: (detail: KvErrorDetail) => void): () => void {
     if (lapse === undefined) return () => {}
     const cancel = (): void => {
@@ -133,7 +133,7 @@ export class Gate {
   }
 
   /**
-   * Logs an administrative act. No flood hides one that an administrator has carried out.
+   * Writes an audit line. Actions that an administrator has executed are never suppressed by rate limiting.
    * @param outcome `done`, or the code of the error
    */
   audit(principal: Principal, address: string | undefined, act: string, outcome: string): void {
@@ -147,7 +147,9 @@ export class Gate {
     )
   }
 
-  /** Notes that a client was turned away. One without an address had gone already, and may have been local. */
+  /**
+   * Records that a client was rejected. A client without an address has already disconnected, and may have been local.
+   */
   noteRefusal(address: string | undefined): void {
     if (address !== undefined)
       this.log.warn('a client without a valid token was refused (docs/reference/security.md)', {
@@ -201,7 +203,10 @@ export class Gate {
     )
   }
 
-  /** Follows the map. A token that is still there keeps its principal. @returns false if there is no map */
+  /**
+   * Reloads the tokens from the cluster map. A token that is still there keeps its principal. @returns false if there
+   * is no map
+   */
   #refresh(): boolean {
     const list = this.#node.accessList()
     const tokens = list?.tokens ?? NO_TOKENS

@@ -24,15 +24,15 @@ import type { Principal } from './principal.js'
 import type { TimeSlice } from './time-slice.js'
 
 /**
- * About what the node spends on a call, in ms. It does that work in its own turn, where nothing says whose it is. So
- * the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of one key
- * cost too little for that, and listings have a limit in the node.
+ * The estimated cost of a call, in ms. The node does that work in its own turn, where it cannot be attributed to a
+ * client. So the clients' time is charged in advance, or one slice could begin the work of seconds. Reads and writes of
+ * one key cost too little for that, and listings have a limit in the node.
  */
 const COST_MS = { operation: 0.01, command: 0.05, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
 
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
-/** The first key of a transaction for which the principal lacks the right. A check needs `read`. */
+/** Returns the error for the first key of a transaction that the principal may not access. A check needs `read`. */
 export function transactionProblem(
   principal: Principal,
   { database, checks, operations }: Transaction
@@ -45,7 +45,8 @@ export function transactionProblem(
 }
 
 /**
- * The first key of these steps for which the principal lacks the right. A script's keys are not known in advance.
+ * Returns the error for the first key of these steps that the principal may not access. A script's keys are not known
+ * in advance.
  */
 function stepsProblem(
   principal: Principal,
@@ -67,7 +68,7 @@ function stepsProblem(
   return problem
 }
 
-/** The first key of a block that the principal may not write. */
+/** Returns the error for the first key of a block that the principal may not write. */
 function blockProblem(principal: Principal, { keys }: Block): KvErrorDetail | undefined {
   let problem: KvErrorDetail | undefined
   try {
@@ -81,9 +82,9 @@ function blockProblem(principal: Principal, { keys }: Block): KvErrorDetail | un
 }
 
 /**
- * The node as one principal may use it. Each call is checked when it is made, which may be long after its request was
- * admitted, and names its `Requester`, so that the node can check again later. The rights are those in `CALLS` and
- * `REPORTS`.
+ * Wraps the node's API with one principal's permission checks. Each call is checked when it is made, which may be long
+ * after its request was admitted, and names its `Requester`, so that the node can check again later. The required
+ * permissions are those in `CALLS` and `REPORTS`.
  */
 export function guardedApi(
   api: NodeApi,
@@ -148,7 +149,7 @@ function guardedStore(
   requester: Requester,
   slice: Pick<TimeSlice, 'charge'>
 ): StoreApi {
-  // Not with `...`, which takes V8 microseconds if it has to add a field.
+  // Avoids object spread, which takes V8 microseconds if it has to add a field.
   const own = ({ timeoutMs, consistency = 'linearizable', onTrace }: StoreOptions): StoreOptions => ({
     timeoutMs,
     consistency,
@@ -223,8 +224,8 @@ function guardedStore(
 }
 
 /**
- * The node has a revocation in its map before it applies any later change. So a check of each event lets none of those
- * through.
+ * Checks the token for each event. The node's map has a revocation before any later change is applied, so no such
+ * change leaks.
  */
 function guardedReader(reader: WatchReader, { lapse }: Principal): WatchReader {
   if (lapse === undefined) return reader

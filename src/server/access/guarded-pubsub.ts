@@ -1,10 +1,16 @@
 import type { PubSubApi, Requester, Subscriber, Topic } from '../../ports/index.js'
 import type { Principal } from './principal.js'
 
-/** What the node knows in place of each subscriber. A client may unsubscribe through another guard. */
+/**
+ * The wrapper that is registered with the node for each subscriber. Shared, because a client may unsubscribe through
+ * another guard.
+ */
 const guardedSubscribers = new WeakMap<Subscriber, Subscriber>()
 
-/** Publish/subscribe as one principal may use it. Topics that it may not read seem to have no subscribers. */
+/**
+ * Wraps publish/subscribe with one principal's permission checks. Topics that it may not read seem to have no
+ * subscribers.
+ */
 export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester: Requester): PubSubApi {
   const isReadable = (topic: Topic): boolean =>
     (principal.lapse?.() ?? principal.topicProblem('read', topic)) === undefined

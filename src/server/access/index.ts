@@ -1,4 +1,4 @@
-/** Who a client is, what it may do, and how much (`DESIGN.md`). HTTP and the Redis port ask the same `Gate`. */
+/** Authentication, authorization and client limits (`DESIGN.md`). HTTP and the Redis port share one `Gate`. */
 export { type Caller, callerOf } from './caller.js'
 export { Client, type ClientQuota } from './client.js'
 export { Gate, type GateOptions, type Presented } from './gate.js'

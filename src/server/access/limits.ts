@@ -18,9 +18,9 @@ import type { IfLate } from './time-slice.js'
  */
 export const SPARE_CONNECTIONS = 16
 const REPORT_COUNT_MAX = 1024
-/** With its reserve, this leaves the node a few of the 64 questions that it lets wait. */
+/** The limit on clients' pending coordinator RPCs. Even with the reserve, it leaves the node a few of its 64. */
 const QUESTION_COUNT_MAX = 48
-/** Records of clients are not looked through for unused ones while there are fewer than this. */
+/** Unused client records are swept only once there are at least this many records. */
 const SWEEP_COUNT_MIN = 1024
 
 /** The error for a client that has its share of a node's connections, when there are no others left. */
@@ -60,8 +60,7 @@ export interface LimitsOptions {
 }
 
 /**
- * What the clients of one node share, whichever protocol they speak, and what each of them uses (`DESIGN.md`,
- * "Limits").
+ * The resource budgets that a node's clients share across protocols, and each client's usage (`DESIGN.md`, "Limits").
  */
 export class Limits {
   readonly quota: ClientQuota
@@ -70,10 +69,11 @@ export class Limits {
   /** Connections whose client has been admitted. */
   readonly connections: Budget
   /**
-   * Requests on keys that have no answer yet. With its reserve, this is the node's own limit, which knows no clients.
+   * Pending requests on keys. With its reserve, this budget equals the node's own limit, which does not distinguish
+   * clients.
    */
   readonly requests: Budget
-  /** Requests for reports that have no answer yet, and the questions to the coordinator that they have led to. */
+  /** Pending requests for reports, and the coordinator RPCs that they have caused. */
   readonly reports: Budget
   readonly questions: Budget
   readonly slice = new TimeSlice()
@@ -95,7 +95,7 @@ export class Limits {
     this.questions = this.newBudget(RESOURCES.questions, QUESTION_COUNT_MAX)
   }
 
-  /** A budget that `uses` lists. */
+  /** Creates a budget that is included in `uses`. */
   newBudget(resource: ShownResource, max: number): Budget {
     const budget = new Budget(resource, max)
     this.#budgets.set(resource, budget)
@@ -139,12 +139,12 @@ export class Limits {
 }
 
 /**
- * A connection's place in the node. It is anonymous at first, and then belongs to the client that was last admitted on
- * it.
+ * A connection's permit, which attributes its resource usage to a client. It is anonymous at first, and then belongs to
+ * the client that was last admitted on it.
  */
 export class Slot {
   client: Client
-  /** For the calls of the node that the connection makes from now on. */
+  /** Identifies the client in the connection's subsequent calls to the node. */
   requester: Requester
   /** Closes the connection at once. Only called while it is anonymous. */
   readonly evict: () => void
@@ -179,7 +179,7 @@ export class Slot {
 
   /**
    * Gives the connection to the client that `principal` stands for.
-   * @returns the error if that may not have another connection; nothing changes then
+   * @returns the error if that client may not have another connection; nothing changes then
    */
   assign(principal: Principal): KvErrorDetail | undefined {
     if (principal === this.#principal || this.#isReleased) return undefined
@@ -206,7 +206,7 @@ export class Slot {
   /**
    * Counts a request of the connection's client.
    * @param nowMs by `performance.now()`
-   * @returns the error if it is refused
+   * @returns the error if it is rejected
    */
   countRequest(nowMs: number): KvErrorDetail | undefined {
     return this.#limits.slice.isShedding ? NO_TIME_LEFT : this.client.countRequest(nowMs)
@@ -235,7 +235,7 @@ export class Slot {
     else slice.run(step)
   }
 
-  /** The connection is closed, or belongs to another protocol from now on. Further calls do nothing. */
+  /** Releases the permit when the connection closes or moves to another protocol. Further calls do nothing. */
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true

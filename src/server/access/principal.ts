@@ -6,7 +6,7 @@ import type { Topic } from '../../ports/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
 import type { ScriptRights } from '../../../protocols/kv/index.js'
 
-/** `write` includes `read`: conditions, sums and `GETSET` would tell a writer the values anyway. */
+/** `write` includes `read`: conditions, increments and `GETSET` would tell a writer the values anyway. */
 export type Right = 'read' | 'write'
 
 export type Rights = Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases' | 'mayRunScripts'>
@@ -33,23 +33,24 @@ function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
 }
 
 /**
- * A client whose identity is known, with its rights. Each `…Problem` method returns the error for the client, or
- * undefined if it may go on.
+ * An authenticated client and its permissions. Each check method returns the error for the client, or undefined if
+ * access is allowed.
  */
 export class Principal {
   /** The token's name. Other principals have a name in brackets, which no token can have. */
   readonly name: string
   readonly isAdmin: boolean
-  /** As they were given, for showing them to the client. */
+  /** The permissions as granted, for showing them to the client. */
   readonly rights: Rights
   /**
-   * Why the principal no longer counts, because its token was revoked or has expired. Undefined if that cannot happen.
+   * Returns an error once the principal is invalid because its token was revoked or has expired. Undefined if that
+   * cannot happen.
    */
   readonly lapse: (() => KvErrorDetail | undefined) | undefined
   readonly #readable: readonly Pattern[]
   readonly #writable: readonly Pattern[]
   readonly #databases: readonly number[]
-  /** The same for all principals that may read and write the same keys. */
+  /** A canonical form of the permissions, equal for all principals that may read and write the same keys. */
   readonly #rightsText: string
 
   constructor(name: string, rights: Rights, lapse?: () => KvErrorDetail | undefined) {
@@ -64,7 +65,7 @@ export class Principal {
     this.#rightsText = JSON.stringify([read.toSorted(), write.toSorted()])
   }
 
-  /** Whether the principal has this right for any key at all. */
+  /** Whether the principal has this permission for any key at all. */
   hasRight(right: Right): boolean {
     return this.isAdmin || (right === 'read' ? this.#readable : this.#writable).length > 0
   }
@@ -80,7 +81,10 @@ export class Principal {
       : this.forbidden(`${right} the key ${readableKey(key)} in database ${database}`)
   }
 
-  /** For all keys that begin with `prefix`, whichever exist. One prefix of the token must cover them. */
+  /**
+   * Checks the permission for all keys that begin with `prefix`, whichever exist. One prefix of the token must cover
+   * them.
+   */
   prefixProblem(right: Right, database: number | 'all', prefix: Uint8Array = NO_BYTES): KvErrorDetail | undefined {
     if (this.#coversPrefix(right, database, prefix)) return undefined
     return this.forbidden(
@@ -91,7 +95,7 @@ export class Principal {
   /**
    * Subscribing needs `read`, and publishing `write`. A token's keys and prefixes also name its channels, which belong
    * to no database. A pattern needs the whole prefix before its first special character. Keyspace notifications need
-   * the right for the keys that they may name.
+   * permission for the keys that they may name.
    */
   topicProblem(right: Right, { kind, name }: Topic): KvErrorDetail | undefined {
     if (this.isAdmin) return undefined
@@ -118,9 +122,9 @@ export class Principal {
   }
 
   /**
-   * The idempotency key under which the store keeps the answer. With a common one, a client could fetch the answer to
-   * another's request, values included, or block that request. It depends on the rights and not on the name, so that a
-   * retry may use the token that replaces this one.
+   * Scopes an idempotency key to the principal's permissions. With unscoped keys, a client could fetch the response to
+   * another's request, values included, or block that request. The scope ignores the token's name, so that a retry may
+   * use a replacement token.
    */
   ownIdempotencyKey(database: number, key: Uint8Array): Uint8Array {
     return this.#coversPrefix('write', database, NO_BYTES)
@@ -128,14 +132,17 @@ export class Principal {
       : createHash('sha256').update(this.#rightsText).update(key).digest()
   }
 
-  /** A script can keep a master busy, and a flaw in the interpreter would show it what other scripts have read. */
+  /**
+   * Scripts need their own permission: a script can keep a master busy, and a flaw in the interpreter would show it
+   * what other scripts have read.
+   */
   scriptProblem(): KvErrorDetail | undefined {
     return this.isAdmin || this.rights.mayRunScripts === true
       ? undefined
       : this.forbidden('run scripts; that needs a token made with --scripts')
   }
 
-  /** What its scripts may touch, for the node that runs them. Undefined for everything. */
+  /** The keys that the principal's scripts may access, for the node that runs them. Undefined if unrestricted. */
   scriptRights(database: number): ScriptRights | undefined {
     if (this.isAdmin) return undefined
     const latin1 = (text: string): string => Buffer.from(text).toString('latin1')
@@ -175,5 +182,5 @@ export class Principal {
 
 export const ADMIN_RIGHTS: Rights = { isAdmin: true, read: [], write: [], databases: [] }
 
-/** A client that has not been admitted. It has no rights. */
+/** A client that has not been admitted. It has no permissions. */
 export const ANONYMOUS = new Principal('(anonymous)', { ...ADMIN_RIGHTS, isAdmin: false })

@@ -4,20 +4,20 @@ import { isPeerId, toPeerId } from '../../base/index.js'
 import type { PeerId, Signatures } from '../../base/index.js'
 
 /**
- * Both begin with this, so that scanners find them in leaked files, and so that a password meant for a proxy is not
- * taken for one.
+ * Token secrets and proofs begin with this prefix, so that scanners find them in leaked files, and so that a password
+ * meant for a proxy is not taken for one.
  */
 const PREFIX = 'gkdb_'
 const SECRET_BYTES = 32
 const PROOF = /^gkdb_(\w{1,128})\.(\d{1,15})\.([\w-]{86})$/
 
 /**
- * Also true for a damaged one, such as one in quotes. That must be refused, and not be passed over like a password for
- * somebody else.
+ * Whether the text looks like a GoKeyDB secret, even a malformed one, such as one in quotes. That must be rejected, not
+ * ignored like a password meant for a proxy.
  */
 export const isOwnSecret = (text: string): boolean => text.includes(PREFIX)
 
-/** For the log. People paste tokens in the wrong places. */
+/** Redacts secrets for the log, because people paste tokens in the wrong places. */
 export const withoutSecrets = (text: string): string => text.replace(/gkdb_[\w.-]*/g, `${PREFIX}…`)
 
 /** A secret has 256 random bits, so a slow or salted hash would add nothing. */
@@ -28,11 +28,11 @@ export function newSecret(): { readonly secret: string; readonly hash: string } 
   return { secret, hash: hashOf(secret) }
 }
 
-/** The first line keeps this apart from everything else that a node's key signs. */
+/** The text that a proof signs. Its first line is a domain separator from everything else that a node's key signs. */
 const statementOf = (peer: PeerId, signedAtMs: number): Buffer =>
   Buffer.from(`gokeydb administrator 1\n${peer}\n${signedAtMs}`)
 
-/** What the holder of a node's key presents in place of a token. @param nowMs since 1970 */
+/** Creates the proof that the holder of a node's key presents in place of a token. @param nowMs Unix time in ms */
 export function signedProof(peer: PeerId, signatures: Pick<Signatures, 'sign'>, nowMs: number): string {
   const signedAtMs = Math.round(nowMs)
   return `${PREFIX}${peer}.${signedAtMs}.${Buffer.from(signatures.sign(statementOf(peer, signedAtMs))).toString('base64url')}`

@@ -3,7 +3,7 @@ import type { TimeSlice } from './time-slice.js'
 /** Returns the result of the work, or throws its error. */
 export type Outcome<Result> = () => Result
 
-/** A connection's turns. `Slot` implements it. */
+/** Schedules a connection's work in time slices. `Slot` implements this interface. */
 interface Turns {
   awaitSlice(resume: () => void, ifLate: 'wait'): void
   inTurn(step: () => void): void
@@ -16,9 +16,9 @@ interface Round {
 }
 
 /**
- * Computes a report once for all who ask at the same time, as a group commit writes once. Each asker waits for its own
- * turn, and the first whose turn it is begins the work. Those who ask later form the next round, so nobody gets a
- * result that is older than the request.
+ * Computes a report once for all concurrent requests, as a group commit writes once. Each request waits for its own
+ * turn, and the first to be scheduled begins the work. Later requests form the next round, so no result is older than
+ * its request.
  */
 export class SharedWork {
   readonly #slice: TimeSlice
@@ -30,7 +30,7 @@ export class SharedWork {
   }
 
   /**
-   * @param key the same for all askers that may get the same result
+   * @param key the same for all requests that may get the same result
    * @param answer is called in a turn of this connection
    */
   ask<Result>(

@@ -6,8 +6,8 @@ import { FairQueue } from '../../base/index.js'
 const SLICE_MS = { min: 0.25, max: 10 }
 /**
  * While clients wait, slices are sized so that a pass takes this many ms. Most of a request's cost comes later, when
- * the node logs, applies and answers it. A master hands its partitions over if it is often a heartbeat (100 ms) late,
- * and a flush takes several passes.
+ * the node logs, applies and responds to it. A master transfers leadership of its partitions if it is often a heartbeat
+ * (100 ms) late, and a flush takes several passes.
  */
 const PASS_MS = 20
 /** How much a slice may shrink or grow from one pass to the next. */
@@ -17,10 +17,10 @@ const CHANGE = { min: 0.5, max: 1.25 }
  * to wait.
  */
 const RENEW_SHARE = 1 / 5
-/** A connection that has waited for this many ms may have its requests refused. */
+/** A connection that has waited for this many ms may have its requests rejected. */
 const WAIT_MS_MAX = 1000
 /**
- * The ms of each pass in which requests are refused. Refusing all that clients can send would leave no time to serve
+ * The ms of each pass in which requests are rejected. Rejecting all that clients can send would leave no time to serve
  * any.
  */
 const SHED_MS = 4
@@ -37,19 +37,19 @@ interface Waiter {
  * Shares the event loop between the node and all its clients, so that votes, heartbeats and replication do not wait
  * behind their requests. Those differ too much in cost to be counted: a `GET` takes microseconds, `COMMAND DOCS`
  * milliseconds. So their time is added up, and when a slice is used up, the rest of the work waits for the next. If
- * that takes too long, requests are refused (load shedding).
+ * that takes too long, requests are rejected (load shedding).
  */
 export class TimeSlice {
   #sliceMs = SLICE_MS.max
   #spentMs = 0
-  /** Since when `run` has been working without counting it. Undefined outside of `run`. */
+  /** When `run` began the work that is not charged yet. Undefined outside of `run`. */
   #runningSinceMs: number | undefined
   #isRenewing = false
   #isShedding = false
   /** When the last slice began, if it left connections waiting. */
   #crowdedSinceMs: number | undefined
   readonly #queue = new FairQueue<string, Waiter>()
-  /** Those of `#queue` that may be shed. */
+  /** The waiters in `#queue` that may be shed. */
   readonly #sheddable = new FairQueue<string, Waiter>()
   readonly #waiting = new Set<() => void>()
 
@@ -57,7 +57,7 @@ export class TimeSlice {
     return this.#spentMs >= (this.#isShedding ? SHED_MS : this.#sliceMs)
   }
 
-  /** Whether the requests that are read now have to be refused. */
+  /** Whether the requests that are read now have to be rejected. */
   get isShedding(): boolean {
     return this.#isShedding
   }

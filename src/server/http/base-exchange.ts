@@ -29,7 +29,7 @@ import type { HttpShared } from './shared.js'
 /** The status of a request whose client has disconnected. It is never sent, only counted and logged, as in nginx. */
 const CLIENT_GONE = 499
 
-/** An answer as a connection sends it. */
+/** A response as a connection sends it. */
 export interface Answer {
   readonly status: number
   readonly common: CommonHeaders
@@ -41,14 +41,14 @@ export interface Answer {
 }
 
 /**
- * One request and its answer. Only the first attempt to answer has any effect. If the client has already disconnected,
- * nothing is sent. Until the exchange is settled (answered or abandoned), the request's body counts against the
- * server's memory limit for bodies. The subclasses send the answers: `Exchange` for requests that node:http has read,
- * and `FastExchange` for those that the faster parser in `fast/` has read.
+ * One request and its response. Only the first attempt to respond has any effect. If the client has already
+ * disconnected, nothing is sent. Until the exchange is settled (responded to or abandoned), the request's body counts
+ * against the server's memory limit for bodies. The subclasses send the responses: `Exchange` for requests that
+ * node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
  */
 export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingRequest, AnsweredRequest {
   readonly method: string
-  /** Without the query, and with `{key}` or `{db}` in place of a key or a database. */
+  /** The request's path without the query, and with `{key}` or `{db}` in place of a key or a database. */
   readonly path: string
   readonly shared: HttpShared
   readonly isSafe: boolean
@@ -57,9 +57,9 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   blocker: OrderedRequest | undefined
   isBegun = false
   principal = ANONYMOUS
-  /** Whose limits the request counts against. */
+  /** The client whose limits the request counts against. */
   client: Client
-  /** The node as `principal` may use it. Routes have no other way to it. */
+  /** The node's API, restricted to the permissions of `principal`. Routes have no other access to the node. */
   api: NodeApi
   act: string | undefined
   outcome = 'abandoned'
@@ -67,10 +67,10 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   answerBytes = 0
   bodyBytes = 0
   durationMs = 0
-  /** For `StoreOptions`. Undefined unless the client has asked for `Server-Timing`. */
+  /** For `StoreOptions`. Undefined unless the client has requested `Server-Timing`. */
   onTrace: ((trace: RequestTrace) => void) | undefined
   readonly connection: Connection
-  /** Whether the client may not have this connection, so that the answer closes it. */
+  /** Whether the client may not keep this connection. If so, the response closes it. */
   protected isSurplus = false
   readonly #readAtMs: number
   #settled = false
@@ -105,18 +105,18 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   abstract readonly isForwarded: boolean
 
   /**
-   * Calls `use` with the whole body, unless the request is answered with an error first, for example because the body
-   * exceeds `sizeBytesMax`.
+   * Calls `use` with the complete body, unless the request fails first, for example because the body exceeds
+   * `sizeBytesMax`.
    */
   abstract withBody(sizeBytesMax: number, use: (body: Buffer) => void): void
 
   /** The request's target, for the log. */
   protected abstract get url(): string
 
-  /** Sends the answer after the answers to earlier requests. If `answer` is undefined, there is nothing to send. */
+  /** Sends the response after the responses to earlier requests. If `answer` is undefined, there is nothing to send. */
   protected abstract send(answer: Answer | undefined): void
 
-  /** Whether the exchange is answered or abandoned. */
+  /** Whether the exchange has a response or was abandoned. */
   get settled(): boolean {
     return this.#settled
   }
@@ -142,7 +142,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.#moreHeaders = [...(this.#moreHeaders ?? []), ...headers]
   }
 
-  /** Does the work for the request, unless middleware refuses it. */
+  /** Runs `work` for the request, unless middleware rejects it. */
   begin(work: () => void): void {
     try {
       if (this.hasTerms && this.header('x-timing') !== undefined)
@@ -159,7 +159,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   /**
    * Counts bytes of the body against the limit until the exchange is settled.
-   * @returns false if the limit is exceeded; the request has then been answered with an error
+   * @returns false if the limit is exceeded; the request has then been rejected
    */
   reserveBodyBytes(sizeBytes: number): boolean {
     if (!this.shared.bodies.take(this.client, sizeBytes)) {
@@ -171,8 +171,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /**
-   * Stops counting the body against the limit. A request that lasts long calls this once it has no more use for its
-   * body.
+   * Stops counting the body against the limit. A long-lived request calls this once it has no more use for its body.
    */
   releaseBody(): void {
     this.shared.bodies.release(this.client, this.bodyBytes - this.#releasedBodyBytes)
@@ -180,7 +179,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /**
-   * Stops counting the request among those that wait for the node. A request that lasts long calls this, since it has a
+   * Stops counting the request among those that wait for the node. A long-lived request calls this, since it has a
    * limit of its own.
    */
   releaseRequest(): void {
@@ -190,7 +189,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   /**
    * Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this
-   * connection (`RequestOrder`). A request on keys is answered with an error instead if too many are waiting.
+   * connection (`RequestOrder`). A request on keys is rejected instead if too many are waiting.
    */
   runInOrder(key: Uint8Array | undefined, step: () => void): void {
     if (key !== undefined && !this.#settled) {
@@ -202,7 +201,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   /**
    * Runs one step of the exchange. An exception is a bug of this program, never the client's fault: it is logged and
-   * answered with 500. A failed assertion is then thrown again, which stops the process.
+   * causes a 500 response. A failed assertion is then thrown again, which stops the process.
    */
   run(step: () => void): void {
     try {
@@ -212,7 +211,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     }
   }
 
-  /** Wraps `give`, which sends the node's answer: an exception in it is logged and answered with 500. */
+  /** Wraps `give`, which sends the node's response: an exception in it is logged and causes a 500 response. */
   awaitAnswer<Given>(give: (given: Given) => void): (given: Given) => void {
     return (given) => {
       this.run(() => {
@@ -221,17 +220,17 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     }
   }
 
-  /** Calls `cleanUp` once the exchange is answered or abandoned, or now if it already is. */
+  /** Calls `cleanUp` once the exchange is settled, or now if it already is. */
   whenSettled(cleanUp: () => void): void {
     if (this.#settled) cleanUp()
     else (this.#whenSettled ??= []).push(cleanUp)
   }
 
   /**
-   * Sets what happens if the client disconnects before it has its answer.
+   * Sets what happens if the client disconnects before it has its response.
    * @param cancel called if the connection closes; it should stop the work for the request
-   * @param shorten called if the client has only closed its sending side and may still read; it should make the answer
-   * come sooner
+   * @param shorten called if the client has only closed its sending side and may still read; it should make the
+   * response come sooner
    */
   whenDisconnected(cancel: () => void, shorten: () => void): void {
     const { onClose, onEnd, socket } = this.connection
@@ -249,7 +248,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     })
   }
 
-  /** Writes the node's answer. An exception in `write` is a bug, and is logged and answered as an internal error. */
+  /** Writes the node's response. An exception in `write` is a bug, and is logged and reported as an internal error. */
   writeAnswer<Form, Given>(write: (reply: Reply, form: Form, given: Given) => void, form: Form, given: Given): void {
     try {
       write(this, form, given)
@@ -260,7 +259,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   /**
    * Whether `succeed` would send a body of this size. Its error says that nothing was changed, so a request that has
-   * written has to ask first.
+   * written has to check first.
    */
   hasAnswerBudget(sizeBytes: number): boolean {
     const { answers } = this.shared
@@ -271,7 +270,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.succeed(text, this.isSafe ? readJsonHeaders : jsonHeaders)
   }
 
-  /** @param isOwed whether it is sent even beyond the budget for answers */
+  /** @param isOwed whether it is sent even beyond the budget for responses */
   succeed(
     body: string | Uint8Array,
     common: CommonHeaders,
@@ -315,8 +314,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /**
-   * Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an answer with this
-   * `status` itself.
+   * Settles the exchange and sends nothing. Either the client has disconnected, or the caller writes a response with
+   * this `status` itself.
    */
   abandon(status = CLIENT_GONE): void {
     this.#settle(status, this.answerBytes, undefined)
@@ -337,7 +336,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
     if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
     this.shared.middleware.answered(this)
-    // A stream has counted its own.
+    // A streamed response has already counted its own bytes.
     this.client.countBytes(this.bodyBytes + (answer !== undefined && status < 400 ? answerBytes : 0))
     this.releaseRequest()
     this.releaseBody()

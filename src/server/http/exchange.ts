@@ -20,13 +20,16 @@ import type { HttpShared } from './shared.js'
 
 /** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */
 const DISCARD_BYTES_MAX = 64 * 1024
-/** An outsider can leave a large answer unread. So outsiders get one only below this share of the budget for those. */
+/**
+ * Unauthenticated clients get large responses only while less than this share of the response budget is used, because
+ * they could leave them unread.
+ */
 const OUTSIDERS_SHARE = 1 / 8
 
 /** The bytes of a report, or why there is none. */
 export type ReportBody = Uint8Array | KvErrorDetail
 
-/** A request that node:http has read, and its answer. */
+/** A request that node:http has read, and its response. */
 export class Exchange extends BaseExchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
@@ -80,8 +83,8 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Whether no request has followed this one. Only then may its answer close the connection; otherwise later answers
-   * would be lost.
+   * Whether no request has followed this one. Only then may its response close the connection; otherwise later
+   * responses would be lost.
    */
   get isNewest(): boolean {
     return this.#number === this.connection.requestCount
@@ -113,7 +116,7 @@ export class Exchange extends BaseExchange {
 
   /**
    * Pauses a large body until its turn comes, if the server has a `BodyQueue`.
-   * @returns whether the body has entered the queue, or was refused
+   * @returns whether the body has entered the queue, or was rejected
    */
   queueBody(): boolean {
     const { request } = this
@@ -136,7 +139,7 @@ export class Exchange extends BaseExchange {
     })
   }
 
-  /** Whatever a route does later, such as writing the node's answer, counts against the clients' time too. */
+  /** Whatever a route does later, such as writing the node's response, counts against the clients' time too. */
   override run(step: () => void): void {
     this.shared.gate.limits.slice.run(() => {
       super.run(step)
@@ -144,7 +147,7 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Answers with a report that is computed once for all who ask for it at the same time (`SharedWork`).
+   * Responds with a report that is computed once for all concurrent requests (`SharedWork`).
    * @param key names the report, with everything that it depends on
    */
   report(key: string, compute: () => ReportBody | Promise<ReportBody>, common = readJsonHeaders): void {
@@ -176,7 +179,7 @@ export class Exchange extends BaseExchange {
     else this.succeed(body, common, more)
   }
 
-  /** Answers that the body is too large, and closes the connection instead of reading the rest. */
+  /** Responds that the body is too large, and closes the connection instead of reading the rest. */
   refuseBody(sizeBytesMax: number): void {
     this.#isBodyRefused = true
     this.fail({ code: 'body_too_large', sizeBytesMax })
@@ -187,7 +190,7 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Sends the head of an answer whose body follows piece by piece. The caller ends the response, and settles the
+   * Sends the head of a response whose body follows chunk by chunk. The caller ends the response, and settles the
    * exchange with `abandon(200)`.
    * @param onFail called instead of `fail` from now on, because the status cannot be changed any more
    */
@@ -208,7 +211,7 @@ export class Exchange extends BaseExchange {
     const hasUnread = status >= 400 && this.#hasUnread()
     const isLast = hasUnread || ((shared.stopping || this.isSurplus) && this.isNewest)
     connection.closing ||= isLast
-    // With its own `Date`, so that the headers have the same order as in all other answers.
+    // With its own `Date`, so that the headers have the same order as in all other responses.
     const closing = isLast ? ['Date', new Date().toUTCString(), 'Connection', 'close'] : []
     response.writeHead(status, [...common.pairs, ...headers, ...closing])
     if (large !== undefined) this.#sendLarge(body, large)
@@ -230,9 +233,9 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Sends the answer immediately, but delays `response.end` until the client has been silent for `lingerMs` or
+   * Sends the response immediately, but delays `response.end` until the client has been silent for `lingerMs` or
    * `requestTimeoutMs` has passed. Many clients start to read only after they have sent the whole request. They would
-   * get a connection error if the answer ended earlier.
+   * get a connection error if the response ended earlier.
    */
   #linger(body: string | Uint8Array): void {
     const {
@@ -267,7 +270,7 @@ export class Exchange extends BaseExchange {
       response
     } = this
     response.once('close', onFlushed)
-    if (response.socket === null) response.once('socket', onWriteStart) // earlier answers are sent first
+    if (response.socket === null) response.once('socket', onWriteStart) // earlier responses are sent first
     else onWriteStart()
     response.write(body, () => {
       if (!socket.destroyed) response.end()

@@ -15,7 +15,7 @@ export interface HttpOptions {
    */
   readonly connectionsMax: number
   /**
-   * Total bytes of the request bodies in memory. Each body counts until its request is answered. Above the limit,
+   * Total bytes of the request bodies in memory. Each body counts until its request has its response. Above the limit,
    * requests get 429. Default 64 MiB. A higher value allows more large writes at the same time; a lower one needs less
    * memory. While bodies arrive, they can take up to three times this limit.
    */
@@ -27,17 +27,17 @@ export interface HttpOptions {
    */
   readonly queuedBodiesBytesMax?: number
   /**
-   * Total bytes of the large answers (16 KiB or more) that clients have not read yet. Above the limit, requests get
-   * 429. Default 64 MiB. A higher value allows more slow readers of large values; a lower one needs less memory. An
-   * answer that alone exceeds the limit is sent when no other is held: with JSON's escapes, an event of a watch may
+   * Total bytes of the large responses (16 KiB or more) that clients have not read yet. Above the limit, requests get
+   * 429. Default 64 MiB. A higher value allows more slow readers of large values; a lower one needs less memory. A
+   * response that alone exceeds the limit is sent when no other is held: with JSON's escapes, an event of a watch may
    * have 42 MiB.
    * A quarter as much again may be used for the JSON of repeated listings.
    */
   readonly answersBytesMax: number
   /**
-   * Milliseconds that a client may take to read a large answer. After that, its connection is closed. The connection is
-   * also closed if the client reads none of its pending answers for twice this time. Default 30 000: to read 1 MiB in
-   * that time, a client needs 280 kbit/s.
+   * Milliseconds that a client may take to read a large response. After that, its connection is closed. The connection
+   * is also closed if the client reads none of its pending responses for twice this time. Default 30 000: to read 1 MiB
+   * in that time, a client needs 280 kbit/s.
    */
   readonly answerTimeoutMs: number
   /**
@@ -59,7 +59,7 @@ export interface HttpOptions {
   /**
    * Milliseconds between two checks of the timeouts above, which may therefore fire late by up to this interval.
    * Default 5000. That is a compromise: node:http's default of 30 s is too coarse, but each check wakes an idle
-   * process. A subscription, and a watch that is being reset, get a sign of life as often.
+   * process. A subscription, and a watch that is being reset, get a keep-alive comment as often.
    */
   readonly checkIntervalMs: number
   /**
@@ -68,9 +68,9 @@ export interface HttpOptions {
    */
   readonly headersBytesMax: number
   /**
-   * After a request is refused, its connection is closed once the client has sent nothing for this many milliseconds.
+   * After a request is rejected, its connection is closed once the client has sent nothing for this many milliseconds.
    * Default 1000. Until then, input is read and discarded. A body that keeps arriving is cut off after
-   * `requestTimeoutMs`. Without the delay, the connection would be reset, and the client would often lose the answer
+   * `requestTimeoutMs`. Without the delay, the connection would be reset, and the client would often lose the response
    * (RFC 9112 section 9.6).
    */
   readonly lingerMs: number
@@ -80,13 +80,13 @@ export interface HttpOptions {
    */
   readonly timeoutMsDefault: number
   /**
-   * The node's estimate of the cluster's time, in ms since 1970. Without it, a waiting read learns of its key's end
-   * only from its watch.
+   * The node's estimate of the cluster's time, as Unix time in ms. Without it, a waiting read learns of its key's
+   * expiry only from its watch.
    */
   readonly timeMs?: () => number
   /** Set if clients on other machines have to use TLS (`network.tls`). */
   readonly tls?: TlsGate | undefined
-  /** The figures of the disk, the transport and the Redis port, for `/metrics`. */
+  /** The statistics of the disk, the transport and the Redis port, for `/metrics`. */
   readonly surroundings?: () => Surroundings
   /** Makes the key of an invite. Without it, this server gives out no invites. */
   readonly newInvite?: () => NewInvite
@@ -98,8 +98,8 @@ export interface HttpOptions {
 export interface NewInvite {
   readonly key: PeerId
   /**
-   * What the new node is given. To be called once this node's map has the key. Undefined if this node knows no address
-   * of a member.
+   * Returns the invite's text for the joining node. To be called once this node's map has the key. Undefined if this
+   * node knows no address of a member.
    */
   readonly text: (expiresAtMs: number) => string | undefined
 }

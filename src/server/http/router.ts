@@ -10,8 +10,8 @@ import { answerReadiness } from './routes/readiness.js'
 const byPath = byPathAndMethod(routes)
 
 /**
- * `OPTIONS` runs no route, and neither browsers nor load balancers send a token with it. Even the error for an unknown
- * route needs a token.
+ * Returns the permission that a request needs. `OPTIONS` runs no route, and neither browsers nor load balancers send a
+ * token with it. Even the error for an unknown route needs a token.
  */
 export const needOf = (method: string, path: string): Need =>
   method === 'OPTIONS' ? 'nothing' : (byPath.get(path)?.get(method)?.need ?? 'read')
@@ -33,7 +33,7 @@ export function dispatch(exchange: Exchange): void {
 }
 
 /**
- * Whether this is a CORS preflight. The `WebPages` middleware has already refused preflights from pages that are not
+ * Whether this is a CORS preflight. The `WebPages` middleware has already rejected preflights from pages that are not
  * allowed to use this node.
  */
 const isPreflight = ({ method, headers }: IncomingMessage): boolean =>
@@ -46,7 +46,7 @@ const isPreflight = ({ method, headers }: IncomingMessage): boolean =>
 const HOST = /^(?:[\w.~%!$&'()*+,;=-]*|\[[0-9a-f:.]+(?:%[\w.~%-]+)?\])(?::\d*)?$/i
 
 /**
- * Why the `Host` header is refused (RFC 9112 section 3.2): it is missing, repeated or malformed. Undefined if the
+ * Why the `Host` header is rejected (RFC 9112 section 3.2): it is missing, repeated or malformed. Undefined if the
  * header is valid.
  */
 function hostProblem({ headers: { host }, httpVersion, rawHeaders }: IncomingMessage): KvErrorDetail | undefined {
@@ -61,8 +61,8 @@ function hostProblem({ headers: { host }, httpVersion, rawHeaders }: IncomingMes
 const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field: 'Host', reason })
 
 /**
- * Refuses a write with a header that changes its meaning, and that its route does not know. If `Content-Range` were
- * ignored, the last piece of a file sent in pieces would replace the whole value (RFC 9110 section 14.5). If a
+ * Rejects a write with a header that changes its meaning, and that its route does not know. If `Content-Range` were
+ * ignored, the last chunk of a file sent in chunks would replace the whole value (RFC 9110 section 14.5). If a
  * condition were ignored, the write would succeed whatever it says (section 13.1).
  */
 function writeProblem({ isSafe, request: { headers } }: Exchange, found: Route | undefined): KvErrorDetail | undefined {

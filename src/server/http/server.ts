@@ -29,22 +29,22 @@ import { PageWriter } from './store/key-list.js'
  */
 const STRAY_BYTES_MS = 500
 /**
- * When its grace period ends, a stopping server answers all pending requests with an error. It allows this many ms for
- * sending those errors.
+ * When its grace period ends, a stopping server responds to all pending requests with an error. It allows this many ms
+ * for sending those errors.
  */
 const LAST_ANSWERS_MS = 50
 /** How often a stopping server looks for idle connections, in ms. */
 const IDLE_CHECK_INTERVAL_MS = 50
 const NOTHING = Buffer.alloc(0)
 
-/** The socket behind what node:http takes for one. */
+/** The real socket behind the stream that node:http was given. */
 const socketOf = (stream: Duplex): Socket => (stream as HttpStream).socket
 
 /** The HTTP front end of a node (`docs/reference/http.md`). Listens once, stops once. */
 export class HttpServer {
   /** Accepts the connections. Without `noDelay`, which `keepOpen` turns on for those that need it. */
   readonly #listener = createListener({ allowHalfOpen: true })
-  /** It never listens, and is given its connections. */
+  /** This server never listens. Connections are handed to it by the fast path. */
   readonly #server: Server
   readonly #shared: HttpShared
   readonly #front: FastFront
@@ -86,7 +86,7 @@ export class HttpServer {
       keepAliveTimeout: options.keepAliveTimeoutMs,
       connectionsCheckingInterval: options.checkIntervalMs,
       maxHeaderSize: options.headersBytesMax,
-      requireHostHeader: false // the router answers a missing header with a JSON error
+      requireHostHeader: false // the router responds to a missing header with a JSON error
     })
     this.#server = server
     // No limit, because node:http would silently drop further headers; `maxHeaderSize` limits their total size.
@@ -101,7 +101,7 @@ export class HttpServer {
         })
       })
     }
-    // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when
+    // `FastFront` serves simple reads and writes of keys without node:http, which sees a connection only when
     // `FastFront` hands it over.
     this.#front = new FastFront(shared, other, (stream) => server.emit('connection', stream))
     const destination: Destination = {
@@ -143,10 +143,10 @@ export class HttpServer {
   }
 
   /**
-   * From now on, each connection is closed after the answer to its last pending request. All requests are still
-   * answered. Clients with persistent connections thus move to other nodes before this server stops, and do not send
-   * requests on closing connections. Watches end with their position, and requests that wait for a change of a key are
-   * answered.
+   * From now on, each connection is closed after the response to its last pending request. All requests are still
+   * served. Clients with persistent connections thus move to other nodes before this server stops, and do not send
+   * requests on closing connections. Watches end with their position, and requests that wait for a change of a key get
+   * their responses.
    */
   drain(): void {
     clearTimeout(this.#drainTimer)
@@ -156,7 +156,7 @@ export class HttpServer {
 
   /**
    * Drains for `forMs`, then allows keep-alive again until the server stops. A client that is still here after `forMs`
-   * has no other node to switch to. If draining went on, that client would reconnect for each request, and could fail
+   * has no other node to switch to. If draining continued, that client would reconnect for each request, and could fail
    * to connect just as the port closes.
    */
   drainFor(forMs: number): void {
@@ -167,9 +167,9 @@ export class HttpServer {
   }
 
   /**
-   * Accepts no new connections, and answers the requests that have arrived. Closes idle connections after `idleMs`, and
-   * all others after `graceMs`, with an error for each unanswered request. Resolves when no connection is left. A
-   * second call returns the same promise.
+   * Accepts no new connections, and serves the requests that have arrived. Closes idle connections after `idleMs`, and
+   * all others after `graceMs`, with an error for each pending request. Resolves when no connection is left. A second
+   * call returns the same promise.
    */
   stop(graceMs: number, idleMs = IDLE_CHECK_INTERVAL_MS): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
@@ -187,7 +187,7 @@ export class HttpServer {
         const idledMs = performance.now() - idleFromMs
         this.#shared.lasting.finishAll()
         if (idledMs >= 0) connections.endAllIdle()
-        // This also closes those on which a request has arrived but has not been read yet.
+        // This also closes connections on which a request has arrived but has not been read yet.
         if (idledMs >= STRAY_BYTES_MS) server.closeIdleConnections()
       }, IDLE_CHECK_INTERVAL_MS)
       // Closing the port resets connections that are not accepted yet, so the event loop first accepts those in the
@@ -270,7 +270,7 @@ export class HttpServer {
  * An HTTP server for one node; it does not listen yet.
  * @param middleware for every request, in this order
  * @param other a second protocol on the same port. Its connections have to be closed before `stop` resolves
- * @param gate says who a client is
+ * @param gate authenticates clients
  */
 export function createHttpServer(
   api: NodeApi,

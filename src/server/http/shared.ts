@@ -11,9 +11,7 @@ import type { PageWriter } from './store/key-list.js'
 
 /** What all requests of one server share. */
 export interface HttpShared {
-  /**
-   * The node as a client without any rights may use it. A request that is admitted gets another (`BaseExchange.api`).
-   */
+  /** The node's API for a client without any permissions. An admitted request gets its own (`BaseExchange.api`). */
   readonly publicApi: NodeApi
   readonly gate: Gate
   readonly options: HttpOptions
@@ -22,7 +20,7 @@ export interface HttpShared {
   readonly bodies: Budget
   /** The queue in which large request bodies wait to be read. Undefined if they are read without queueing. */
   readonly bodyQueue: BodyQueue | undefined
-  /** Limits the total bytes of large answers that are held at once. */
+  /** Limits the total bytes of large responses that are held at once. */
   readonly answers: Budget
   readonly pages: PageWriter
   readonly connections: Connections
@@ -31,7 +29,7 @@ export interface HttpShared {
   readonly middleware: MiddlewareChain
   readonly counts: RequestCounts
   /**
-   * Set when the server prepares to stop. While it is true, each connection is closed after the answer to its last
+   * Set when the server prepares to stop. While it is true, each connection is closed after the response to its last
    * pending request.
    */
   stopping: boolean

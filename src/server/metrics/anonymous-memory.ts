@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 
 /**
- * The bytes of this process that the kernel cannot take back. The resident memory also has LevelDB's mapped tables,
- * with which a healthy node can be above its limit. Undefined except on Linux.
+ * The bytes of this process that the kernel cannot reclaim. The resident memory also has LevelDB's mapped tables, with
+ * which a healthy node can be above its limit. Undefined except on Linux.
  */
 export function anonymousMemoryBytes(): number | undefined {
   try {

@@ -1,16 +1,16 @@
 import { Histogram } from '../../base/index.js'
 
 /**
- * A stall that is much shorter than this may fall between two timers. Node.js' own monitor fires every 10 ms, which
- * would keep an idle node awake.
+ * The sampling interval. A stall that is much shorter than this may fall between two timers. Node.js' own monitor fires
+ * every 10 ms, which would keep an idle node awake.
  */
 const EVERY_MS = 100
 
 let delayMs: Histogram | undefined
 
 /**
- * How late timers are. Measuring begins with the first call, and goes on for the life of the process, whose nodes share
- * the event loop.
+ * How late timers are. Measuring begins with the first call, and continues for the life of the process, whose nodes
+ * share the event loop.
  */
 export function eventLoopDelayMs(): Histogram {
   if (delayMs !== undefined) return delayMs

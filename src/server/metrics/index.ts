@@ -1,11 +1,11 @@
-/** A node's figures, for `GET /metrics` in the text format of Prometheus, and for Redis' `INFO` (`DESIGN.md`). */
+/** A node's metrics, for `GET /metrics` in the text format of Prometheus, and for Redis' `INFO` (`DESIGN.md`). */
 import type { Readings } from './readings.js'
 import { TOPICS } from './topics.js'
 
 export { INFO_SECTIONS, type InfoSection } from './info.js'
 export type { Readings, RouteCounts, Surroundings } from './readings.js'
 
-/** Prometheus accepts this format, although it asks for OpenMetrics first. */
+/** Prometheus accepts this format, although it prefers OpenMetrics. */
 export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 /** The body of `GET /metrics`. */

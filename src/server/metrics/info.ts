@@ -36,7 +36,7 @@ function fieldsOf(family: Family): Array<readonly [string, string | number]> {
       ])
     ])
   }
-  // In these, the labels are the information.
+  // In info metrics, the labels carry the information, not the value.
   if (name === 'build_info') return family.samples.map(([labels]) => [name, pairs(Object.entries(labels))])
   if (name === 'partition_role' && family.samples.length > 0)
     return [[name, pairs(family.samples.map(([{ partition = '', role = '' }]) => [partition, role]))]]

@@ -1,17 +1,17 @@
 import type { CertificateReport } from '../../net/certificates/index.js'
 import type { DiskMeasurement, Measurements, QueueUse, StatusReport } from '../../ports/index.js'
 
-/** Counters for the answers (HTTP responses) to requests for one route, since the server started. */
+/** Counters for the responses to requests for one route, since the server started. */
 export interface RouteCounts {
   '2xx': number
   '4xx': number
   '5xx': number
   answerBytes: number
-  /** Milliseconds from each request to its answer, added up. */
+  /** Milliseconds from each request to its response, added up. */
   totalMs: number
 }
 
-/** What the adapters and front ends around a node have counted since its start. */
+/** Statistics of a node's adapters and front ends since its start. */
 export interface Surroundings {
   readonly disk?: DiskMeasurement
   /** The connections to other nodes. */
@@ -35,7 +35,7 @@ export interface Surroundings {
   readonly certificate?: CertificateReport | undefined
 }
 
-/** What a node knows of itself at the moment of a scrape. */
+/** The node's state and counters at the time of a scrape. */
 export interface Readings extends Surroundings {
   /** Both are undefined while the node starts. */
   readonly status: StatusReport | undefined

@@ -173,7 +173,7 @@ function partitions({ status, node }: Readings): Family[] {
     replicas.reduce((max, replica) => Math.max(max, valueOf(replica)), 0)
   const byRole = (roles: readonly string[], valueOf: (replica: ReplicaMeasurement) => number): Sample[] =>
     roles.map((role) => [{ role }, sum((replica) => (replica.role === role ? valueOf(replica) : 0))])
-  // The choice does not change while all is well, so Prometheus gets no new series then.
+  // The selection is stable while all replicas are healthy, so Prometheus gets no new series then.
   const detailed = [...replicas.filter(isTroubled), ...replicas.filter((replica) => !isTroubled(replica))].slice(
     0,
     DETAILED_REPLICAS_MAX

@@ -7,7 +7,10 @@ import { isMissingCommand, missingFeature, unknownCommandPrefix } from './comman
 import { COMMANDS } from './commands/table.js'
 import { errorOf, failureReply } from './errors.js'
 
-/** A script that stops at one of these runs again, so none of them changes anything. */
+/**
+ * The commands that this node runs on behalf of a script. All are read-only, because the script is run again after
+ * each.
+ */
 const FOR_SCRIPTS: ReadonlySet<string> = new Set('scan keys dbsize randomkey info ping echo pubsub command'.split(' '))
 
 /** Gives the command the error that `run` throws, if it does. */
@@ -24,7 +27,8 @@ export function runForScript(words: Words, context: Exclusive): void {
   const command = COMMANDS.get(word(name))
   const refuse = (text: string): void => context.done(errorReply(text))
   if (command === undefined) {
-    // A missing read ends a script halfway too, so it needs the code that undoes the script.
+    // An unimplemented read command also aborts a script halfway, so it needs the error code that rolls the script
+    // back.
     const code = isMissingCommand(word(name)) ? 'UNSUPPORTED' : unknownCommandPrefix(name)
     return refuse(`${code} Unknown Redis command called from script ${missingFeature(name)}`.trimEnd())
   }

@@ -22,15 +22,15 @@ import { Session } from './session.js'
  */
 const PIPELINE_COUNT_MAX = 1024
 const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
-/** A connection may hold this many bytes of commands that are arriving or queued, whatever the others hold. */
+/** A connection may hold this many bytes of commands that are arriving or queued, whatever other connections hold. */
 const ALLOWANCE_BYTES = 16 * 1024
 /**
- * Until a client is admitted, it has capacity for the longest `HELLO`, and for this many replies. So outsiders cannot
- * use up the budgets of the others.
+ * Until a client is admitted, it has capacity for the longest `HELLO`, and for this many replies. So unauthenticated
+ * clients cannot use up the budgets of the others.
  */
 const OUTSIDER_BYTES_MAX = 2048
 const OUTSIDER_COUNT_MAX = 8
-/** How often a command that waits for capacity looks whether there is some, in ms. */
+/** How often a command that waits for capacity polls for it, in ms. */
 const RECHECK_MS = 20
 /**
  * After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and
@@ -40,7 +40,7 @@ const LINGER_MS = 1000
 /** How long a connection is silent before the kernel probes it, in ms. */
 const TCP_KEEPALIVE_DELAY_MS = 120_000
 /**
- * `isStalled` is asked this often in the time that a client is allowed. The checks are counted, so that a pause of the
+ * `isStalled` is called this often in the time that a client is allowed. The checks are counted, so that a pause of the
  * node is not held against it.
  */
 export const STALLED_CHECK_COUNT = 8
@@ -50,7 +50,7 @@ const HELD_UP_MS = 1000
 export const WAIT_CHECK_MS = 250
 const STOPPED = errorReply('UNKNOWN this node stopped before the command was answered; it may or may not take effect')
 
-/** Used by one connection at a time. */
+/** A shared encoder, used by one connection at a time. */
 const writer = new ReplyWriter()
 /** The connections that have got replies in this tick of the event loop. Each writes them together afterwards. */
 let changed: Connection[] = []
@@ -90,14 +90,14 @@ export class Connection implements ReplyListener {
   /** What `isStalled` saw last time, and how often in a row it has seen the same. */
   #progress = ''
   #sameCount = 0
-  /** Since when the command that is arriving has had to wait for capacity. Infinity if it has not. */
+  /** When the incoming command began to wait for capacity. Infinity if it is not waiting. */
   #crampedSinceMs = Infinity
   /** Whether `#onWaited` is going to be called. */
   #isWaiting = false
   #endPoint: EndPoint | undefined
   /** Whether input has arrived that could not be taken yet. */
   #isBehind = false
-  /** What `checkWait` found last time. */
+  /** Whether the last `checkWait` found the next reply overdue. */
   #isHeldUp = false
   #isChanged = false
   #isPaused = false
@@ -131,7 +131,7 @@ export class Connection implements ReplyListener {
     this.#onData(unread)
   }
 
-  /** Later connections have higher ones. */
+  /** The connection's id. Later connections have higher ids. */
   get id(): number {
     return this.#session.id
   }
@@ -141,7 +141,7 @@ export class Connection implements ReplyListener {
     return this.#replies.length === 0
   }
 
-  /** Whether a command such as `BLPOP` waits. It is the only one then. */
+  /** Whether a blocking command such as `BLPOP` is waiting. No other command is in flight then. */
   get isBlocked(): boolean {
     return this.#session.unblock !== undefined
   }
@@ -161,7 +161,7 @@ export class Connection implements ReplyListener {
     if (changed.push(this) === 1) process.nextTick(flushChanged)
   }
 
-  /** Sends the replies that are next, and goes on with the commands that waited for them. */
+  /** Sends the replies that are next, and continues with the commands that waited for them. */
   flush(nowMs: number): void {
     const socket = this.#socket
     this.#isChanged = false
@@ -192,7 +192,7 @@ export class Connection implements ReplyListener {
     this.changed()
   }
 
-  /** Reads no more commands, and answers all now. */
+  /** Stops reading commands, and fails all pending ones now. */
   giveUp(): void {
     this.#end()
     this.#session.presence.abandon()
@@ -205,9 +205,9 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Whether the client has held memory for too long, by not finishing a command or not reading its replies, or a
-   * connection without a token. A client that reads slowly is not stalled, nor is one that reads later while its
-   * commands are still taken: that ends when its replies have no capacity.
+   * Whether the client has held resources for too long: by not finishing a command, not reading its replies, or not
+   * authenticating. A slow reader is not stalled. Nor is a client that defers reading while its commands are still
+   * accepted, which ends when its reply budget is exhausted.
    */
   isStalled(nowMs: number): boolean {
     const progress = `${this.#replies.nextOrder} ${this.#unsentBytes} ${restOfWriteBytes(this.#socket)}`
@@ -263,7 +263,10 @@ export class Connection implements ReplyListener {
     else this.#end()
   }
 
-  /** Commands that were read go on unless they are held up: a client may leave without waiting for its replies. */
+  /**
+   * Handles the client's disconnect. Commands already read continue unless they are delayed, because a client need not
+   * wait for its replies.
+   */
   #left(): void {
     this.#session.presence.hasLeft = true
     this.#dispatcher.endBlocking()
@@ -319,8 +322,8 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Whether more commands can be kept, and should be: the client's unread replies are what holds up the others, or the
-   * store does, and a paused socket would not show when the client has left.
+   * Whether to buffer further input unparsed. That is needed while unread replies block the client's commands, or while
+   * the store does, because a paused socket would not report a disconnect.
    */
   get #readsAhead(): boolean {
     const { budget, nextOrder } = this.#replies
@@ -375,7 +378,7 @@ export class Connection implements ReplyListener {
     const input = this.#reader.next()
     if (input !== undefined) this.#take(input, nowMs)
     else if (this.#isTooLargeForOutsider(this.#reader.unfinishedBytes)) {
-      // an inline command, which cannot be passed over
+      // an inline command, which cannot be skipped
       this.#take({ kind: 'skipped', reason: 'command_too_large', name: '' }, nowMs)
       this.#session.isEnding = true
     }
@@ -385,7 +388,7 @@ export class Connection implements ReplyListener {
     return false
   }
 
-  /** Whenever this is false, something is under way that calls `changed` in the end. */
+  /** Whenever this is false, some operation is in progress that will eventually call `changed`. */
   get #mayTakeCommand(): boolean {
     const replies = this.#replies
     if (this.#isWaiting || this.#dispatcher.isBlocked) return false
@@ -460,7 +463,7 @@ export class Connection implements ReplyListener {
   }
 
   #countUnsent(): void {
-    const messageBytes = this.#session.subscriptions.outbox.bufferedBytes // they have a limit of their own
+    const messageBytes = this.#session.subscriptions.outbox.bufferedBytes // pub/sub messages have their own limit
     const bytes = this.#socket.destroyed ? 0 : Math.max(0, this.#socket.writableLength - messageBytes)
     this.#replies.budget.hold(bytes - this.#unsentBytes)
     this.#unsentBytes = bytes

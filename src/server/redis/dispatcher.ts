@@ -75,7 +75,7 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
 }
 
 /**
- * Decides what each command of one connection does, in their order: it is answered at once, queued for `EXEC`, or
+ * Decides what each command of one connection does, in their order: it gets its reply at once, queued for `EXEC`, or
  * passed on to the store.
  */
 export class Dispatcher implements Context, JobHost {
@@ -86,11 +86,11 @@ export class Dispatcher implements Context, JobHost {
   readonly #publisher: Publisher
   /** The command that has to run alone. `begin` is undefined once it has begun. */
   #exclusive: { readonly pending: PendingCommand; begin: (() => void) | undefined } | undefined
-  /** The burst of `GET`s that is under way. */
+  /** The burst of `GET`s that is in flight. */
   #burst: GetBurst<PendingCommand> | undefined
-  /** False once the client has left, or has to. */
+  /** Whether commands may block. False once the client has disconnected or is being disconnected. */
   #mayBlock = true
-  /** That of database 1 at this node, once an error has needed it. */
+  /** The URL of database 1 at this node, computed when an error message first needs it. */
   #url: string | undefined
   readonly #burstHost: BurstHost<PendingCommand>
 
@@ -110,7 +110,7 @@ export class Dispatcher implements Context, JobHost {
       ended: () => {
         this.#burst = undefined
         this.#lanes.start()
-        replies.changed() // the connection has to go on even if no command has got a reply
+        replies.changed() // the connection has to continue even if no command has got a reply
       }
     }
   }
@@ -124,7 +124,9 @@ export class Dispatcher implements Context, JobHost {
     )
   }
 
-  /** Whether a command that runs alone is under way. An `EXEC` does not count: it is one round, like other writes. */
+  /**
+   * Whether an exclusive command is in progress. `EXEC` does not count, because it takes one round like other writes.
+   */
   get runsAlone(): boolean {
     const exclusive = this.#exclusive
     if (exclusive === undefined || exclusive.begin !== undefined) return false
@@ -162,7 +164,7 @@ export class Dispatcher implements Context, JobHost {
     )
   }
 
-  /** @param whole stands for all the `GET`s */
+  /** @param whole the one pending command that represents all the `GET`s */
   takeGets(keys: readonly Buffer[], whole: PendingCommand): void {
     const { session } = this
     if (
@@ -215,7 +217,7 @@ export class Dispatcher implements Context, JobHost {
     const { session, server } = this
     const { store } = job
     let bytes = 0
-    // The job keeps its answers, so they count like its arguments.
+    // The job retains the replies to its scripts' commands, so they are charged like its arguments.
     const reserve = (more: number): ErrorReply | undefined => {
       if ((bytes += more) > TRANSACTION_SIZE_BYTES_MAX) return ANSWER_TOO_LARGE
       if (!server.commandBytes.hasCapacity(session.slot.client, more)) return errorReply(SKIPPED.over_budget)
@@ -233,7 +235,7 @@ export class Dispatcher implements Context, JobHost {
     })
   }
 
-  /** Gives this reply to all commands that have none. */
+  /** Completes all pending commands with this reply. */
   giveUp(reply: Reply): void {
     this.#burst?.divide()
     this.#replies.giveUp(reply)
@@ -273,9 +275,7 @@ export class Dispatcher implements Context, JobHost {
     }
   }
 
-  /**
-   * Refuses a command that the reader has passed over. If that was a `WATCH`, the `EXEC` behind it must not succeed.
-   */
+  /** Rejects a command that the reader has skipped. If that was a `WATCH`, the `EXEC` behind it must not succeed. */
   skip(name: string, reason: SkipReason, pending: PendingCommand): void {
     pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
     pending.isSignIn = isSignIn(pending.name, undefined)
@@ -286,8 +286,8 @@ export class Dispatcher implements Context, JobHost {
   }
 
   /**
-   * Only commands that reach the store are refused for it. Without a refused `MULTI` or `SELECT`, those behind it would
-   * do something else.
+   * Checks the client's rate limit. Only commands that reach the store are rejected: dropping a `MULTI` or `SELECT`
+   * would change the meaning of later commands.
    */
   #rateProblem({ kind }: Command, words: Args, pending: PendingCommand): KvErrorDetail | undefined {
     if (kind !== 'keyed' && kind !== 'exclusive' && kind !== 'publish') return undefined
@@ -298,14 +298,14 @@ export class Dispatcher implements Context, JobHost {
     return problem
   }
 
-  /** Refuses a command for who its client is. */
+  /** Rejects a command because its client is not admitted, lacks permission or exceeds its rate limit. */
   #deny(pending: PendingCommand, detail: KvErrorDetail): void {
     if (detail.code === 'unauthorized') this.server.gate.noteRefusal(this.session.caller.address)
     if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
     this.#refuse(pending, failureReply(detail).text)
   }
 
-  /** Why an action is refused before it is tried. */
+  /** Why an action is rejected before it is tried. */
   #actionProblem(action: Action): string | undefined {
     const denial = actionProblem(this.session.principal, action, this.session.database)
     return keysProblem(action) ?? (denial && failureReply(denial).text)
@@ -326,7 +326,7 @@ export class Dispatcher implements Context, JobHost {
         const run = command.kind === 'local' ? command.alone?.(args) : undefined
         if (run !== undefined) return this.#runAlone({ run }, args, pending)
         const reply = command.reply(args, this)
-        pending.protocol = session.protocol // `HELLO` is answered in the protocol that it has chosen
+        pending.protocol = session.protocol // the reply to `HELLO` uses the newly chosen protocol
         pending.done(reply)
       }
     }
@@ -415,7 +415,7 @@ export class Dispatcher implements Context, JobHost {
       return this.#refuse(pending, `LIMIT a transaction may have at most ${LOCAL_COUNT_MAX} commands without keys`)
     if (queued.sizeBytes + pending.sizeBytes > QUEUED_BYTES_MAX)
       return this.#refuse(pending, `LIMIT a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
-    const args = copies(given) // they keep no chunk of input alive
+    const args = copies(given) // copies do not retain the input chunk
     const { session, server } = this
     if (command.kind === 'publish') {
       const publication = command.publication(args)
@@ -496,8 +496,8 @@ export class Dispatcher implements Context, JobHost {
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
       else this.#lanes.add(watched?.database ?? database, pending)
     }
-    // Commands without keys are carried out when the others are done, and no later command may come before them.
-    // Messages, listings, and scripts whose lane is not known also follow the connection's earlier commands.
+    // Commands without keys are executed when the others are done, and no later command may come before them. Messages,
+    // listings, and scripts whose lane is not known also follow the connection's earlier commands.
     const hasNoLane = database === 0 && actions.length > 0 && firstKey(pending) === undefined
     const follows = publications.size + queued.listings.size > 0 || hasNoLane
     if (localCount > 0 || follows) this.#exclusive = { pending, begin: follows ? begin : undefined }
@@ -539,8 +539,8 @@ export class Dispatcher implements Context, JobHost {
   }
 
   /**
-   * Refuses a command without trying it. That counts against its client's rate, and a transaction that lacks it must
-   * not be carried out.
+   * Rejects a command without trying it. That counts against its client's rate, and a transaction that lacks it must
+   * not be executed.
    */
   #refuse(pending: PendingCommand, text: string): void {
     const { queued, slot } = this.session
@@ -562,8 +562,8 @@ export class Dispatcher implements Context, JobHost {
   }
 
   /**
-   * After a refused `SELECT`, clients go on in the database in which they were, and would mix their keys with another
-   * application's. After a refused `AUTH`, they would go on with the rights of the connection's last user.
+   * After a rejected `SELECT`, clients continue in the previous database, and would mix their keys with another
+   * application's. After a rejected `AUTH`, they would continue with the permissions of the connection's last user.
    */
   #fail(pending: PendingCommand, error: ErrorReply): void {
     if (pending.name === 'select') this.session.isEnding = true

@@ -59,7 +59,7 @@ function describeFailure(detail: KvErrorDetail): string {
   return describeKvError(detail)
 }
 
-/** These say that nothing was changed. `ERR` is left out, because phpredis raises no exception for it. */
+/** These prefixes mean that nothing was changed. `ERR` is left out, because phpredis raises no exception for it. */
 type RejectionPrefix =
   | 'TRYAGAIN'
   | 'BUSY'

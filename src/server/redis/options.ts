@@ -20,9 +20,9 @@ export interface RedisNode extends Pick<
   | 'surveyMembers'
   | 'namedClients'
 > {
-  /** The node's estimate of the cluster's time, in ms since 1970. */
+  /** The node's estimate of the cluster's time, as Unix time in ms. */
   timeMs(): number
-  /** The figures of the disk and the transport, for `INFO`. */
+  /** The statistics of the disk and the transport, for `INFO`. */
   surroundings?(): Surroundings
 }
 
@@ -35,18 +35,18 @@ export interface RedisOptions {
   /** What `SENTINEL` names as this node's address, instead of the connection's own (`network.client_address`). */
   readonly clientAddress: Address | undefined
   /**
-   * Further connections get an error at their first command, and are closed, unless their client has few (`Budget`).
-   * HTTP shares the node's limit.
+   * The connection limit. Further connections get an error at their first command, and are closed, unless their client
+   * has few (`Budget`). HTTP shares the node's limit.
    */
   readonly connectionsMax: number
   /**
-   * Above this many unanswered requests in all, a connection is read only once it has none. Below the node's limit, so
+   * Above this many pending requests in all, a connection is read only once it has none. Below the node's limit, so
    * that clients wait rather than fail.
    */
   readonly commandsMax: number
   /**
-   * Above this many bytes of unanswered commands in all, the same holds, and a large command waits for capacity, until
-   * `timeoutMs`.
+   * Like `commandsMax`, for the total bytes of pending commands. Above it, a large command also waits for capacity,
+   * until `timeoutMs`.
    */
   readonly commandsBytesMax: number
   /**

@@ -19,7 +19,7 @@ import type { Session } from './session.js'
 
 /** The reply to a command in a transaction. */
 export const QUEUED = status('QUEUED')
-/** Writes nothing. */
+/** A placeholder reply that writes no bytes. */
 export const NO_REPLY = new EncodedReply('')
 const NO_ACTIONS: readonly Action[] = []
 
@@ -31,13 +31,13 @@ export class PendingCommand implements WholeJob {
   sizeBytes: number
   store: PatientStore
   name = ''
-  /** Whether it is an `AUTH`, or a `HELLO` with one. */
+  /** Whether the command is an `AUTH`, or a `HELLO` with one. */
   isSignIn = false
-  /** Whether it has been counted against its client's rate. */
+  /** Whether the command has been counted against its client's rate. */
   isCounted = false
-  /** Whether it has got an error without being tried. */
+  /** Whether the command was rejected without being attempted. */
   isRefused = false
-  /** Whether it may take long because its client wants that. */
+  /** Whether this is a blocking command, whose long wait is intended. */
   isBlocking = false
   protocol: Protocol = 2
   actions = NO_ACTIONS
@@ -51,7 +51,7 @@ export class PendingCommand implements WholeJob {
   owesQueued = false
   /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
   finish: ((reply: Reply) => Reply | undefined) | undefined
-  /** Undefined until it has one. */
+  /** Undefined while the command is pending. */
   reply: Reply | undefined
   /** The bytes of the reply, or of its parts so far. */
   heldBytes = 0
@@ -91,7 +91,7 @@ export class PendingCommand implements WholeJob {
   }
 
   done(given: Reply): void {
-    if (this.reply !== undefined) return // the node is stopping, and has not waited for this
+    if (this.reply !== undefined) return // a stopping node has already replied
     const { finish } = this
     this.finish = undefined
     const reply = finish === undefined ? given : finish(given)
@@ -143,7 +143,7 @@ export class ReplyQueue implements ReplyOrder {
     return this.#commands.length
   }
 
-  /** The place that the next command gets. */
+  /** The sequence number of the next command. */
   get nextOrder(): number {
     return this.#nextOrder
   }
@@ -230,7 +230,8 @@ export class ReplyQueue implements ReplyOrder {
   }
 
   /**
-   * Of an error only the code is logged, because its text may quote arguments. Lines that no rate limits are summed up.
+   * Of an error only the code is logged, because its text may quote arguments. Lines that no client rate limit bounds
+   * are aggregated.
    */
   #logAccess(log: Logger, { name: command, isRefused, isCounted }: PendingCommand, reply: Reply, ms: number): void {
     const { principal, caller, slot } = this.#session
@@ -247,7 +248,7 @@ export class ReplyQueue implements ReplyOrder {
     else log.info('redis command', fields)
   }
 
-  /** Gives this reply to all commands that have none. */
+  /** Completes all pending commands with this reply. */
   giveUp(reply: Reply): void {
     for (const command of this.#commands) if (command.reply === undefined) command.answer(reply)
   }

@@ -10,9 +10,7 @@ export class ScriptCache {
   readonly #bytesMax: number
   #bytes = 0
 
-  /**
-   * Beyond `bytesMax`, those that were not used for longest are forgotten. Clients send them again after `NOSCRIPT`.
-   */
+  /** Beyond `bytesMax`, the least recently used scripts are evicted. Clients send them again after `NOSCRIPT`. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
@@ -21,7 +19,7 @@ export class ScriptCache {
     return this.#texts.size
   }
 
-  /** @returns the sum */
+  /** @returns the script's SHA-1 in hex */
   add(text: Buffer): string {
     const sum = createHash('sha1').update(text).digest('hex')
     if (this.get(sum) !== undefined) return sum

@@ -11,7 +11,7 @@ import { ScriptCache } from './script-cache.js'
 import { Outlooks } from './sentinel/outlook.js'
 import type { Session } from './session.js'
 
-/** The version whose commands and replies these are. Clients choose by it what they send. */
+/** The Redis version that this port emulates. Clients use it to choose their commands. */
 export const REDIS_VERSION = '7.0.15'
 /**
  * `SLOWLOG` keeps this many of the commands that took this many ms or longer. Redis' 10 ms would be reached by any
@@ -54,19 +54,19 @@ export class ServerState {
   readonly outboxes: Outboxes
   readonly outlooks: Outlooks
   readonly sessions = new Set<Session>()
-  /** In the order of their commits. */
+  /** Committed commands that still have messages to publish, in commit order. */
   readonly unpublished = new Set<Unpublished>()
   /** The entries of `SLOWLOG GET`, newest first. */
   readonly slowCommands: Reply[] = []
   isDraining = false
   /**
    * Pending for a moment while the connections that are being closed wait for replies. `SENTINEL` waits too: once
-   * node-redis hears of another master, it drops its connection and repeats the commands under way.
+   * node-redis hears of another master, it drops its connection and retries the commands in flight.
    */
   lastReplies = Promise.resolve()
   /** How often `SENTINEL` has named a member that this node cannot reach. */
   guessCount = 0
-  /** Since the start. */
+  /** Total connections since the server started. */
   connectionCount = 0
   rejectedCount = 0
   commandCount = 0
@@ -87,7 +87,7 @@ export class ServerState {
     this.replies = gate.limits.newBudget(RESOURCES.replyBytes, options.repliesBytesMax)
   }
 
-  /** Only the name is kept: keys and values may be secrets, such as the ids of sessions. */
+  /** Adds a `SLOWLOG` entry. Only the name is kept: keys and values may be secrets, such as the ids of sessions. */
   noteSlow(name: string, ms: number, session: Session): void {
     this.slowCommands.unshift([
       this.#slowCount++,

@@ -12,13 +12,15 @@ import type { RedisNode, RedisOptions } from './options.js'
 import { MOVE_CHECK_MS, Mover } from './sentinel/mover.js'
 import { ServerState } from './server-state.js'
 
-/** For this share of its time, a stopping server goes on reading a client's pipeline, in the hope that it ends. */
+/**
+ * For this share of its grace period, a stopping server keeps reading a client's pipeline, in the hope that it ends.
+ */
 const PIPELINE_SHARE = 1 / 4
 /**
- * A stopping server allows this many ms for its last errors to be sent, and a refused client as many to read its own.
+ * A stopping server allows this many ms for its last errors to be sent, and a rejected client as many to read its own.
  */
 const LAST_REPLIES_MS = 100
-/** Further refused clients are disconnected at once: without free file descriptors the database fails. */
+/** Further rejected clients are disconnected at once: without free file descriptors the database fails. */
 const REFUSED_COUNT_MAX = 16
 /** The replies of writes may exceed the budget by as much again, and at least by this many bytes. */
 const OVERDRAFT_BYTES_MIN = 16 * 1024 * 1024
@@ -32,12 +34,12 @@ export class RedisServer implements OtherProtocol {
   readonly #state: ServerState
   readonly #log: Logger
   /**
-   * One that is closed stays here until its commands have ended. Each may always have one, so nothing else bounds those
-   * of clients that come and go.
+   * A closed connection stays in this set until its commands have ended. Each connection may always have one command,
+   * so nothing else bounds the commands of clients that keep reconnecting.
    */
   readonly #connections = new Set<Connection>()
   readonly #mover: Mover
-  /** The refused clients that may still read their error. */
+  /** The rejected clients that may still read their error. */
   #refusedCount = 0
   #listener: Server | undefined
   #checkTimer: NodeJS.Timeout | undefined
@@ -46,7 +48,7 @@ export class RedisServer implements OtherProtocol {
   #stopped: Promise<void> | undefined
   #onEmpty: (() => void) | undefined
 
-  /** @param gate says who a client is */
+  /** @param gate authenticates clients */
   constructor(node: RedisNode, options: RedisOptions, log: Logger, gate = new Gate(node, log)) {
     this.#state = new ServerState(node, options, gate, log)
     this.#log = log
@@ -59,7 +61,7 @@ export class RedisServer implements OtherProtocol {
 
   /**
    * What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has
-   * answered.
+   * responded.
    */
   get held(): { readonly commandCount: number; readonly commandBytes: number; readonly replyBytes: number } {
     const { gate, commandBytes, replies, outboxes } = this.#state
@@ -70,7 +72,7 @@ export class RedisServer implements OtherProtocol {
     }
   }
 
-  /** Since the start. */
+  /** Totals since the server started. */
   get counts(): Pick<ServerState, 'commandCount' | 'connectionCount' | 'rejectedCount'> {
     return this.#state
   }
@@ -136,7 +138,7 @@ export class RedisServer implements OtherProtocol {
   }
 
   /**
-   * Closes each connection between two transactions, if possible at the end of a pipeline, and after it has answered
+   * Closes each connection between two transactions, if possible at the end of a pipeline, and after it has replied to
    * all commands that were read. After `graceMs`, the commands that are left get `UNKNOWN`: many clients would send
    * them again if the connection were just closed. A second call returns the same promise.
    */
@@ -185,7 +187,10 @@ export class RedisServer implements OtherProtocol {
     this.#onEmpty?.()
   }
 
-  /** The reply to a write is only given up together with its connection, because it may have a popped element. */
+  /**
+   * Closes the connections with the most unread reply bytes. A write's reply is dropped only with its connection,
+   * because it may hold a popped element.
+   */
   #closeLargest(): void {
     const { held, max } = this.#state.replies
     let excessBytes = held - max - Math.max(max, OVERDRAFT_BYTES_MIN)

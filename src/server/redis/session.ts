@@ -16,24 +16,27 @@ import type { Reply } from './resp/outgoing.js'
 export interface Queued {
   /** A function stands for a command that needs no keys. It is called once the transaction is committed. */
   readonly entries: Array<Action | (() => Reply)>
-  /** The messages of `PUBLISH`, by their places in `entries`. They are published once the transaction is committed. */
+  /** The messages of `PUBLISH`, by their indexes in `entries`. They are published once the transaction is committed. */
   readonly publications: Map<number, Publication>
-  /** `KEYS` and `SCAN` in database 0, by their places in `entries`. They run once the transaction is committed. */
+  /** `KEYS` and `SCAN` in database 0, by their indexes in `entries`. They run once the transaction is committed. */
   readonly listings: Map<number, { readonly name: string; readonly args: readonly Buffer[] }>
-  /** The sums of its scripts. Their texts count once, because they stay here when the cache forgets them. */
+  /**
+   * The SHA-1s of the transaction's scripts. Their texts count once, because they stay here when the cache forgets
+   * them.
+   */
   readonly scripts: Set<string>
   /** Whether a command was sent before the reply to the previous one. */
   isPipelined?: boolean
   /** How many of the commands have no keys. */
   localCount: number
   sizeBytes: number
-  /** Whether a command was refused, so that `EXEC` will be too. */
+  /** Whether a command was rejected, so that `EXEC` will be too. */
   isAborted: boolean
   /** What `EXEC` replies in place of `EXECABORT`. Some clients show only that reply. */
   abortError?: string
   /** In database 0, the key whose tag all others need. */
   firstKey?: Uint8Array | undefined
-  /** A lower bound on the size of its step. */
+  /** A lower bound on the size of the transaction's program step. */
   stepBytes: number
 }
 
@@ -54,12 +57,12 @@ interface SessionHost {
   readonly gate: Gate
 }
 
-/** What a connection's commands have set for its later ones. */
+/** The state of one Redis connection that persists between commands. */
 export class Session {
   readonly id: number
   /** The client's `HOST:PORT`. */
   readonly address: string
-  /** By `performance.now()`. */
+  /** When the connection was opened, by `performance.now()`. */
   readonly sinceMs = performance.now()
   /** When input last arrived. */
   inputMs = this.sinceMs
@@ -69,14 +72,14 @@ export class Session {
   readonly subscriptions: Subscriptions
   readonly presence = new Presence()
   readonly #server: SessionHost
-  /** For the commands that are taken from now on. Earlier ones keep the rights with which they were sent. */
+  /** The store for subsequent commands. Earlier ones keep the permissions with which they were sent. */
   store: PatientStore
   /**
-   * `ANONYMOUS` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it
-   * could do without a token.
+   * `ANONYMOUS` until the client is admitted. A client whose token is no longer valid keeps its principal, and does not
+   * fall back on what it could do without a token.
    */
   principal = ANONYMOUS
-  /** Why the last token was refused. */
+  /** Why the last token was rejected. */
   #refusal: KvErrorDetail | undefined
   #admittedMs = this.sinceMs
   protocol: Protocol = 2
@@ -110,7 +113,10 @@ export class Session {
     return found instanceof Principal ? this.admit(found) : found
   }
 
-  /** @returns the error if the client may not have another connection. That ends the rights that the connection had */
+  /**
+   * @returns the error if the client may not have another connection. That revokes the permissions that the connection
+   * had
+   */
   admit(principal: Principal): KvErrorDetail | undefined {
     const problem = this.slot.assign(principal)
     this.principal = problem === undefined ? principal : ANONYMOUS
@@ -120,14 +126,14 @@ export class Session {
     return problem
   }
 
-  /** Whether the client was refused because it has too many connections. */
+  /** Whether the client was rejected because it has too many connections. */
   get isSurplus(): boolean {
     return this.principal === ANONYMOUS && this.#refusal !== undefined && this.#refusal.code !== 'unauthorized'
   }
 
   /**
-   * The client has shown a token that does not count. What it has pipelined behind that must not run with the rights
-   * that it had before, or without one.
+   * Records that the client has presented an invalid token. Commands pipelined after it must not run with the previous
+   * permissions, or with those of a client without a token.
    */
   refuseToken(reason: string): void {
     this.principal = ANONYMOUS
@@ -135,7 +141,7 @@ export class Session {
     this.subscriptions.rightsChanged()
   }
 
-  /** An `AUTH` has failed, for whichever reason. */
+  /** Records that an `AUTH` has failed, for any reason. */
   signInFailed(): void {
     if (this.principal !== ANONYMOUS || this.#refusal === undefined)
       this.refuseToken(
@@ -143,7 +149,7 @@ export class Session {
       )
   }
 
-  /** Logs an administrative act of this client. @param outcome `done`, or the code of the error */
+  /** Logs an administrative action of this client. @param outcome `done`, or the code of the error */
   audit(act: string, outcome: string): void {
     this.#server.gate.audit(this.principal, this.caller.address, act, outcome)
   }

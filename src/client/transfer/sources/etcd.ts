@@ -13,13 +13,13 @@ import type { Batches, Server, SourceOptions } from './source.js'
  */
 const PAGE_KEY_COUNT = { first: 16, max: 2048 }
 const PAGE_BYTES_TARGET = 8 * 1024 * 1024
-/** A larger answer is dropped, and fewer keys are asked for. etcd advises against values above 10 MiB. */
+/** A larger response is dropped, and fewer keys are requested. etcd advises against values above 10 MiB. */
 const ANSWER_BYTES_MAX = 4 * PAGE_BYTES_TARGET
 const LEASE_REQUEST_COUNT_MAX = 16
 const LEASES_REMEMBERED_MAX = 100_000
 /** The status codes of gRPC. */
 const CODE = { deadline: 4, denied: 7, exhausted: 8, outOfRange: 11, unavailable: 14, unauthenticated: 16 } as const
-/** As a key, the least one; as the end of a range, no end. */
+/** In etcd, a zero byte is the smallest key, and as a range end means "unbounded". */
 const ZERO = Buffer.of(0)
 
 /** Bytes are base64, numbers of 64 bits are strings, and what is empty or 0 is left out. */
@@ -27,7 +27,7 @@ interface Page {
   readonly header: { readonly revision: string }
   readonly kvs?: ReadonlyArray<{ readonly key: string; readonly value?: string; readonly lease?: string }>
   readonly more?: boolean
-  /** Of this page and all later ones. */
+  /** The number of keys in this page and all later ones. */
   readonly count?: string
 }
 
@@ -127,7 +127,7 @@ class Gateway {
     this.#token = String((await this.#post('/v3/auth/authenticate', { name, password })).json['token'])
   }
 
-  /** Repeats a request while etcd restarts or elects a leader, and after its token has expired. */
+  /** Retries a request while etcd restarts or elects a leader, and after its token has expired. */
   async ask(path: string, body: object): Promise<Answer> {
     const endMs = performance.now() + this.#timeoutMs
     let isTokenStale = false

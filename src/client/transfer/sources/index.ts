@@ -25,7 +25,7 @@ const SOURCES: ReadonlyArray<ServerKind | PathKind> = [
 ]
 
 export interface Source {
-  /** For messages. It has no password. */
+  /** The display name, without any password. */
   readonly name: string
   /** Whether all of a server's databases are read. */
   readonly hasManyDatabases: boolean
@@ -34,10 +34,10 @@ export interface Source {
 }
 
 /**
- * Has no effects.
+ * Parses a source without opening it.
  * @param text an address, a path, or `-` for stdin
- * @param password counts if the address has none
- * @returns the source, or what is wrong with the text. That does not quote it
+ * @param password used if the address has none
+ * @returns the source, or what is wrong with the text. The message does not quote the text
  */
 export function parseSource(text: string, password = ''): Source | string {
   const [, scheme] = /^([a-z][a-z\d+.-]+):\//i.exec(text) ?? []
@@ -86,7 +86,7 @@ function decoded(text: string): string | undefined {
 
 function pathSource(path: string): Source {
   return {
-    // An address without its scheme is taken for a path.
+    // Masks any password, because an address without a scheme is taken for a path.
     name: path === '-' ? 'stdin' : path.replace(/:.*@/s, ':…@'),
     hasManyDatabases: false,
     isTls: false,

@@ -49,7 +49,10 @@ async function filesOf(path: string): Promise<Array<readonly [name: string, size
   return files
 }
 
-/** Links would be quicker. But LevelDB overwrites a table that a crash has left, and would do so through its link. */
+/**
+ * Copies the database. Links would be quicker. But LevelDB overwrites a table that a crash has left, and would do so
+ * through its link.
+ */
 async function copied(path: string, scratch: string): Promise<string> {
   const copy = join(scratch, 'copy')
   await mkdir(copy)
@@ -57,7 +60,7 @@ async function copied(path: string, scratch: string): Promise<string> {
   try {
     const files = await filesOf(path)
     for (const [name] of files) await copyFile(join(path, name), join(copy, name), constants.COPYFILE_FICLONE)
-    // The lock may be missing, and LevelDB's ports to other languages use another kind.
+    // Detects a concurrent writer: the lock may be missing, and LevelDB's ports to other languages use another kind.
     if (String(await filesOf(path)) !== String(files)) throw new Error(IN_USE)
   } finally {
     await lock?.close()
@@ -101,7 +104,7 @@ async function* batchesIn(copy: string, options: SourceOptions): Batches {
       highWaterMarkBytes: BATCH_BYTES
     })
     let batch = new Batch(options)
-    // LevelDB passes over damage in its log, and says so only in this file.
+    // LevelDB skips damage in its log, and says so only in this file.
     for (const [, name, bytes] of (await readFile(join(copy, 'LOG'), 'latin1')).matchAll(
       /(\d+\.log): dropping (\d+) bytes/g
     ))

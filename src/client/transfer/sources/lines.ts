@@ -10,7 +10,7 @@ import type { Batches, SourceOptions } from './source.js'
 const CHUNK_BYTES = 256 * 1024
 const LF = 0x0a
 
-/** The first bytes of files that people are likely to try, as Latin-1. Each of their lines would be refused. */
+/** The first bytes of files that people are likely to try, as Latin-1. Each of their lines would be rejected. */
 const OTHER_FORMATS: ReadonlyArray<readonly [beginning: RegExp, advice: string]> = [
   [/^.\x8b/s, 'it is compressed; unpack it on the way: gunzip -c FILE | gokeydb import -'],
   [/^(REDIS|VALKEY)\d{3}/, 'it is an RDB file; start a Redis with it, and import from redis://'],
@@ -55,7 +55,7 @@ class Lines {
   #number = 0
   #begun: Buffer[] = []
   #begunBytes = 0
-  /** The last line of a collection that has more. If that is not `isTaken`, its other lines are passed over. */
+  /** The latest line of an unfinished collection. Unless `isTaken`, its remaining lines are skipped. */
   #open: { readonly last: CollectionLine; readonly line: number; readonly isTaken: boolean } | undefined
 
   add(chunk: Buffer, batch: Batch): void {

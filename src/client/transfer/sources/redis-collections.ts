@@ -10,14 +10,14 @@ import type { Reading } from './redis-reading.js'
 import { accepted, textOf } from './redis-servers.js'
 import type { Batches } from './source.js'
 
-/** One command asks for at most this many elements, and for about this many bytes. */
+/** One command requests at most this many elements, and about this many bytes. */
 const PAGE_MAX = { count: 1024, bytes: 1024 * 1024 } as const
-/** What an element is taken to need if the server does not tell the size of a key. */
+/** The assumed size of an element if the server does not report the size of a key. */
 const ELEMENT_BYTES_GUESS = 4096
 
 type Replies = readonly Reply[]
 
-/** How a type is read. */
+/** The commands that read one collection type. */
 interface Way {
   readonly length: string
   whole(key: string): Command
@@ -33,7 +33,7 @@ const singles = (items: Replies): Element[] => wordsOf(items).map((word) => [wor
 const pairs = (items: Replies): Element[] =>
   Array.from({ length: items.length / 2 }, (_, at) => wordsOf(items.slice(2 * at, 2 * at + 2)))
 
-/** A scan has each element that exists throughout. One that it has twice is added once. */
+/** A scan returns each element that exists throughout. Duplicates are added only once. */
 const scanned = (name: string): Pick<Way, 'page' | 'turn'> => ({
   page: (key, count, cursor = '0') => [name, key, cursor, 'COUNT', String(count)],
   turn: ([next, items]) => [items as Replies, textOf(next) === '0' ? undefined : textOf(next)]
@@ -84,7 +84,7 @@ interface Found {
 const isCollection = (type: string): type is CollectionType =>
   type !== 'string' && (VALUE_TYPES as readonly string[]).includes(type)
 
-/** Reads keys that were no strings a moment ago. A small collection is read by one command, and so at one moment. */
+/** Reads keys that were not strings a moment ago. A small collection is read by one command, and so atomically. */
 export async function* collectionsOf(keys: readonly Buffer[], reading: Reading): Batches {
   if (keys.length === 0) return
   const { connection, database, options } = reading
@@ -128,7 +128,7 @@ const refuseChanged = (
   problem = 'its type has changed meanwhile'
 ): void => batch.refuse({ database, key }, 'changed', problem)
 
-/** What is asked after a collection's last elements. */
+/** The commands that are sent after a collection's last elements. */
 const closingOf = ({ key, type }: Found, { expiryCommand }: Reading): Command[] => [
   [expiryCommand, wordOf(key)],
   ...(type === 'stream' ? [['XINFO', 'STREAM', wordOf(key)]] : [])
@@ -147,7 +147,7 @@ async function readSmall(found: readonly Found[], reading: Reading): Promise<Bat
   return batch
 }
 
-/** Positions in a list shift with each pop, so one that changes between two pages is refused. */
+/** Positions in a list shift with each pop, so a list that changes between two pages is rejected. */
 async function* readLarge(found: Found, length: number, count: number, reading: Reading): Batches {
   const { connection, options } = reading
   const [way, word] = [WAYS[found.type], wordOf(found.key)]

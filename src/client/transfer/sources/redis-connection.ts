@@ -17,7 +17,7 @@ export class Refused {
 
 /** A status is a string, and a bulk string is a `Buffer`. */
 export type Reply = string | number | Buffer | null | Refused | readonly Reply[]
-/** Each character is one byte. */
+/** A command and its arguments as Latin-1 strings: one character per byte. */
 export type Command = readonly string[]
 
 /** Longer bulk strings are cut to this size, at which they are too large for the store too. */
@@ -26,7 +26,7 @@ const LINE_BYTES_MAX = 64 * 1024
 const [CR, LF] = [0x0d, 0x0a]
 const NOT_REDIS = 'the answer is not that of a Redis; check the port'
 
-/** Takes the chunks of a connection, wherever they are cut. */
+/** An incremental RESP2 reply parser. Chunks may be split anywhere. */
 export class ReplyReader {
   /** The complete replies. The caller removes them. */
   readonly replies: Reply[] = []
@@ -57,7 +57,7 @@ export class ReplyReader {
     }
   }
 
-  /** @returns the position after what it has used */
+  /** @returns the position after the consumed bytes */
   #begin(type: string, line: string, bytes: Buffer, at: number): number {
     const number = Number(line)
     if (type === '+') this.#complete(line)
@@ -111,14 +111,14 @@ export class RedisConnection {
       : connect({ host, port })
     this.#socket
       .setNoDelay()
-      .on('error', () => {}) // `send` gets it from the chunks
+      .on('error', () => {}) // `send` gets the error when it reads
       .on('timeout', () => this.#socket.destroy(new Error(`it was silent for ${timeoutMs / 1000} s`)))
     this.#chunks = this.#socket[Symbol.asyncIterator]() as AsyncIterator<Buffer>
     this.#server = server
     this.#timeoutMs = timeoutMs
   }
 
-  /** Sends the commands in one piece, and returns a reply for each. One call at a time. */
+  /** Sends the commands as one pipeline, and returns a reply for each. One call at a time. */
   async send(commands: readonly Command[]): Promise<Reply[]> {
     let text = ''
     for (const words of commands) {

@@ -4,9 +4,9 @@ import type { RedisConnection, Reply } from './redis-connection.js'
 import { accepted } from './redis-servers.js'
 import type { SourceOptions } from './source.js'
 
-/** One pipeline asks for values until they have this many bytes. */
+/** One pipeline requests values until they have this many bytes. */
 export const PIPELINE_BYTES_TARGET = 4 * 1024 * 1024
-/** What `PTTL` and `PEXPIRETIME` answer. */
+/** Special replies of `PTTL` and `PEXPIRETIME`. */
 const LASTING = -1
 export const MISSING = -2
 
@@ -22,7 +22,7 @@ export const wordOf = (key: Buffer): string => key.toString('latin1')
 export const isWrongType = (reply: Reply | undefined): boolean =>
   reply instanceof Refused && reply.text.startsWith('WRONGTYPE')
 
-/** When a key expires, in ms since 1970, or `MISSING`. Undefined if it does not. */
+/** When a key expires, as Unix time in ms, or `MISSING`. Undefined if it does not. */
 export function expiryOf(reply: Reply | undefined, { expiryCommand }: Reading): number | undefined {
   const expiry = Number(accepted(reply, expiryCommand))
   if (expiry === LASTING) return undefined

@@ -10,7 +10,7 @@ const RESHARDING = 'repeat the import when its slots have stopped moving'
 /** One server with keys: a Redis by itself, or a master of a cluster. */
 export interface Holder {
   readonly server: Server
-  /** Its slots as `CLUSTER NODES` lists them. Undefined outside a cluster. */
+  /** The server's hash slots as `CLUSTER NODES` lists them. Undefined outside a cluster. */
   readonly slots: string | undefined
   readonly databases: ReadonlyArray<{ readonly database: number; readonly keyCount: number }>
 }
@@ -68,7 +68,7 @@ async function withConnection<Result>(
 const infoOf = async (connection: RedisConnection): Promise<string> =>
   textOf(accepted(await connection.ask('INFO'), 'INFO'))
 
-/** The masters with slots. A node shows only its own slots that move, in brackets. */
+/** The masters that own hash slots. A node shows only its own migrating slots, in brackets. */
 async function mastersOf(
   connection: RedisConnection,
   asked: Server
@@ -106,7 +106,7 @@ function holderOf(server: Server, slots: string | undefined, info: string): Hold
   }
 }
 
-/** @throws {Error} unless the holders together have all keys */
+/** Finds the servers that hold keys. @throws {Error} unless they cover all keys */
 export async function holdersOf(first: Server, options: SourceOptions): Promise<Holder[]> {
   const { info, masters } = await withConnection(first, options, async (connection) => {
     const info = await infoOf(connection)

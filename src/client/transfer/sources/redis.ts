@@ -24,7 +24,7 @@ export async function* read(first: Server, options: SourceOptions): Batches {
         const reading: Reading = { connection, database, expiryCommand: isUnknown ? 'PTTL' : 'PEXPIRETIME', options }
         const endCount = doneCount + count
         for await (const keys of scan(reading)) {
-          // A step looks at about that many keys, however few of them have the prefix.
+          // A `SCAN` step examines about `SCAN_COUNT` keys, however few of them have the prefix.
           doneCount = Math.min(endCount, doneCount + SCAN_COUNT)
           for await (const batch of batchesOf(keys, reading)) {
             batch.share = doneCount / Math.max(1, keyCount)
@@ -51,7 +51,7 @@ async function* scan({ connection, options }: Reading): AsyncGenerator<readonly 
   } while (cursor !== '0')
 }
 
-/** Asks for the sizes first, so that a value that is too large stays where it is, and a pipeline has a known size. */
+/** Reads the sizes first, so that a value that is too large is never fetched, and a pipeline has a known size. */
 async function* batchesOf(keys: readonly Buffer[], reading: Reading): Batches {
   const { connection, database, options } = reading
   const sizes = await connection.send(keys.map((key) => ['STRLEN', wordOf(key)]))
@@ -73,7 +73,7 @@ async function* batchesOf(keys: readonly Buffer[], reading: Reading): Batches {
   yield* collectionsOf(others, reading)
 }
 
-/** @returns the keys that are no strings any more */
+/** @returns the keys that are no longer strings */
 async function addStrings(keys: readonly Buffer[], batch: Batch, reading: Reading): Promise<Buffer[]> {
   const { connection, database, expiryCommand } = reading
   const replies = await connection.send(

@@ -1,7 +1,7 @@
 import type { ClientCertificate } from '../../http/index.js'
 import type { Batch, Selection } from '../batch.js'
 
-/** Where a server is, and what opens it. */
+/** A server's address and credentials. */
 export interface Server {
   /** A name, or an IP address without brackets. */
   readonly host: string
@@ -16,12 +16,12 @@ export interface Server {
 
 export interface SourceOptions extends Selection {
   readonly stdin: AsyncIterable<Buffer>
-  /** For how long a server may be silent. */
+  /** The idle timeout of a connection to the server. */
   readonly timeoutMs: number
   /** PEM of the authorities that a server with TLS is checked against, instead of the system's. */
   readonly ca?: string | undefined
   readonly certificate?: ClientCertificate | undefined
-  /** A sentence about something unusual. */
+  /** Reports something unusual to the user. */
   readonly note: (sentence: string) => void
 }
 

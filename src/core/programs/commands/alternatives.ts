@@ -1,4 +1,4 @@
-/** What to use in place of a command that a large collection has taken beyond a limit. */
+/** Suggests alternatives for commands that exceed a limit on a large collection. */
 import type { ProgramStep } from '../../../../protocols/kv/index.js'
 import { LimitError } from '../errors.js'
 
@@ -26,7 +26,7 @@ const remedyByName: ReadonlyMap<string, string> = new Map(
   Object.entries(NAMES).flatMap(([remedy, names]) => names.split(' ').map((name) => [name, remedy]))
 )
 
-/** The error with a remedy for the step's command, if it has only one. */
+/** Adds a suggested alternative to the error, if the step has a single command. */
 export function advised(error: LimitError, { commands }: ProgramStep): LimitError {
   const remedy = commands.length === 1 ? remedyByName.get(commands[0]?.[0] ?? '') : undefined
   return remedy === undefined ? error : new LimitError(error.what, remedy, error.limit)

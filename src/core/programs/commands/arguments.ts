@@ -11,11 +11,11 @@ const FLOAT_BYTES_MAX = 512
 /** The shortest element of a reply, in bytes. */
 const ELEMENT_BYTES_MIN = 6
 
-/** A name or an option, in lower case. */
+/** Lower-cases a command name or option. */
 export const word = (arg: ByteString | undefined): string =>
   arg === undefined || arg.length > 32 ? '' : arg.toLowerCase()
 
-/** As much of an argument as an error shows. */
+/** Truncates an argument for an error message. */
 export const shown = (arg: ByteString | undefined): ByteString => arg?.slice(0, 128) ?? ''
 
 /** The value of an option, which must be there. */
@@ -44,7 +44,7 @@ export function bigint(arg: ByteString | undefined, error = NOT_AN_INTEGER): big
   return found
 }
 
-/** Names and values in turn. A name that is repeated has its last value. */
+/** Parses alternating names and values. For a duplicate name, the last value wins. */
 export function pairsOf(args: Args, command: string): Map<ByteString, ByteString> {
   if (args.length % 2 !== 0) throw new CommandError(wrongArity(command))
   const pairs = new Map<ByteString, ByteString>()
@@ -59,7 +59,7 @@ export function atLeast(min: number, arg: ByteString | undefined, error: string)
   return number
 }
 
-/** A count from 0. */
+/** Parses a non-negative count. */
 export const count = (arg: ByteString | undefined): number =>
   atLeast(0, arg, 'ERR value is out of range, must be positive')
 
@@ -76,10 +76,13 @@ export function floatOf(text: ByteString): number | undefined {
   return isRounded ? undefined : number
 }
 
-/** Redis leaves some numbers to C's library, for which a text ends at a NUL. */
+/** Truncates at the first NUL, because Redis parses some numbers as C strings. */
 export const untilNul = (text: ByteString): ByteString => text.split('\0', 1)[0] as ByteString
 
-/** Such a number may also begin with spaces, be beyond the range of a double, or be empty, which means 0. */
+/**
+ * Parses a float leniently, as Redis does with the C library: it may have leading spaces, exceed a double's range, or
+ * be empty (0).
+ */
 export const looseFloatOf = (text: ByteString): number | undefined =>
   anyFloatOf((untilNul(text) || '0').replace(/^[ \t-\r]+/, ''))
 
@@ -93,7 +96,7 @@ export function timeoutMs(arg: ByteString | undefined): number {
 }
 
 /**
- * Two positions, both included, of which negative ones count from the end.
+ * Resolves an inclusive index range. Negative indexes count from the end.
  * @returns the ranks from `from` (included) to `to` (excluded). They are equal if there are none
  */
 export function ranks(start: number, stop: number, size: number): readonly [from: number, to: number] {
@@ -117,7 +120,7 @@ export function multiPop(
   return { keys: args.slice(1, 1 + keyCount), isLast: word(end) === ends[1], count }
 }
 
-/** The elements of a reply. @throws {LimitError} before it makes any, if they cannot fit */
+/** Builds a reply's elements. @throws {LimitError} before building any, if they cannot fit */
 export function listOf<Element>(length: number, elementAt: (at: number) => Element): Element[] {
   if (length * ELEMENT_BYTES_MIN > STEP_OUTPUT_BYTES_MAX.read) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX.read)
   const elements: Element[] = []

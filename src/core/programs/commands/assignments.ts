@@ -1,4 +1,4 @@
-/** `SET` and the other commands that give keys whole values. */
+/** `SET` and the other commands that replace a key's entire value. */
 import type { ByteString, Expiry } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX, wrongArity } from '../errors.js'
 import { OK } from '../reply.js'
@@ -93,7 +93,7 @@ function settingMany(name: string, summary: string, run: (args: Args, context: C
   )
   return {
     ...command,
-    // A key without a value must be found before the command is divided by its keys.
+    // A missing value must be detected before the command is split by key.
     keys(args) {
       if (args.length % 2 !== 0) throw new CommandError(wrongArity(command.name))
       return command.keys(args)

@@ -21,7 +21,7 @@ export type Args = Words
 export interface Journal {
   /** Begins or continues recording. @returns the present position */
   mark(database: number, generation: number): string
-  /** The keys written since a mark, with repetitions. Undefined if the mark is too old, or from another node. */
+  /** The keys written since a mark, with duplicates. Undefined if the mark is too old, or from another node. */
   keysSince(database: number, generation: number, mark: string): Words | undefined
 }
 
@@ -35,15 +35,15 @@ export interface Host {
   /** How many subscribers in the cluster a message has. @param index its index among the messages of its step */
   countReceivers?(message: ProgramMessage, index: number): number
   /**
-   * Gets any exception that a step is not meant to throw, and only that step fails. It has to throw those of the source
-   * and the moment again. Without it, all are thrown.
+   * Receives any unexpected exception of a step, so that only that step fails. It must rethrow exceptions of the source
+   * and the clock. If absent, all exceptions propagate.
    */
   onDefect?(error: unknown): void
 }
 
-/** What a node has run since its start, for its metrics. What was undone counts too. */
+/** Counters of program execution since the node started, for metrics. They include undone work. */
 export class ProgramCounts {
-  /** With those that scripts call. */
+  /** The number of commands executed, including those that scripts call. */
   commands = 0
   scripts = 0
   readonly limitsExceeded: Record<Limit, number> = { size: 0, work: 0, time: 0, memory: 0 }
@@ -65,7 +65,7 @@ export interface Context {
   readonly messages: ProgramMessage[]
   /** All commands, by name. */
   readonly commands: ReadonlyMap<string, Command>
-  /** Runs another command. Its error is a reply. */
+  /** Runs another command. An error is returned as an error reply. */
   run(words: Words, context: Context): Reply
 }
 
@@ -78,26 +78,29 @@ export interface Blocking {
 }
 
 export interface Command {
-  /** In lower case. */
+  /** The command's name in lower case. */
   readonly name: string
-  /** As Redis counts: with the name, and negative for "at least". */
+  /** The number of words, including the name, as in Redis. A negative arity means "at least". */
   readonly arity: number
   /** The arguments, as `redis-cli` shows them while one types. */
   readonly syntax: string
   readonly summary: string
-  /** Whether it may change a key. It then runs at the master, and needs the right to write all its keys. */
+  /** Whether the command may change a key. It then runs at the master, and needs write permission for all its keys. */
   readonly isWrite: boolean
   /** For `COMMAND INFO`: the positions of the first and the last key, and the step between keys. -1 is the last. */
   readonly positions: readonly [first: number, last: number, step: number]
-  /** All keys that it may touch, but for those of a script. This and the next two may throw a `CommandError`. */
+  /**
+   * All keys that the command may access, except those of a script. This method, `blocking` and `run` may throw a
+   * `CommandError`.
+   */
   keys(args: Args): Args
-  /** Only for a command that can block. Undefined if it does not with these arguments. */
+  /** Defined only for blocking commands. Returns undefined if these arguments do not block. */
   blocking?(args: Args): Blocking | undefined
-  /** It has to find its errors before it changes anything. */
+  /** Executes the command. It must detect all errors before it changes anything. */
   run(args: Args, context: Context): Reply
 }
 
-/** @param wordCount with the command's name */
+/** @param wordCount the number of words, including the command's name */
 export const fitsArity = (arity: number, wordCount: number): boolean =>
   arity < 0 ? wordCount >= -arity : wordCount === arity
 
@@ -113,7 +116,7 @@ const keysAt =
       ? []
       : args.slice(first - 1, last < 0 ? args.length + last + 1 : last).filter((_, at) => at % step === 0)
 
-/** The first argument, and all arguments. */
+/** A command's handler. `key` is the first argument, and `args` has all of them. */
 type Run = (key: ByteString, args: Args, context: Context) => Reply
 
 const row =
@@ -139,7 +142,7 @@ export const writing = row(true)
 
 /**
  * Ends a blocking command that has found nothing: it waits if it may, and otherwise gives this reply.
- * @param words with which it is tried again, if they differ from its own
+ * @param words the command to retry with, if it differs from the original
  */
 export function blocked({ mayBlock, step }: Context, otherwise: Reply, words = step.commands[0] as Words): Reply {
   if (mayBlock) throw new Interruption({ kind: 'blocked', words })

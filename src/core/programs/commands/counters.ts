@@ -1,4 +1,4 @@
-/** Numbers in strings. Hashes use the same sums. */
+/** Commands that increment numbers stored in strings. Hash commands share the arithmetic. */
 import { INTEGER_MAX, INTEGER_MIN } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'

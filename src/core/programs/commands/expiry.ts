@@ -1,4 +1,4 @@
-/** When keys end. */
+/** The commands that set and read key expiries. */
 import { INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString, Expiry } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
@@ -7,7 +7,7 @@ import { bigint, shown, word } from './arguments.js'
 import { reading, writing } from './command.js'
 import type { Args, Command } from './command.js'
 
-/** The four ways to say when a key ends. */
+/** The four forms of an expiry: relative or absolute, in seconds or ms. */
 const TIME_UNITS = {
   ex: { kind: 'after', ms: 1000n },
   px: { kind: 'after', ms: 1n },
@@ -22,10 +22,7 @@ export const isTimeUnit = (option: string): option is TimeUnit => Object.hasOwn(
 const invalidTime = (command: string): CommandError =>
   new CommandError(`ERR invalid expire time in '${command}' command`)
 
-/**
- * A time that is not positive becomes 0, and one beyond the store's range the last in it, which is thousands of years
- * away.
- */
+/** Parses an expiry, and clamps it between 0 and the store's maximum, which is thousands of years away. */
 function anyExpiry(arg: ByteString | undefined, unit: TimeUnit, command: string): Expiry {
   const { kind, ms: factor } = TIME_UNITS[unit]
   const ms = bigint(arg) * factor
@@ -39,7 +36,7 @@ export function positiveExpiry(arg: ByteString | undefined, unit: TimeUnit, comm
   return expiry
 }
 
-/** When each option lets the expiry change from `old` to `wanted`. A key without an expiry ends at Infinity. */
+/** When each option lets the expiry change from `old` to `wanted`. A key without an expiry counts as Infinity. */
 const OPTIONS: Readonly<Record<string, (old: number, wanted: number) => boolean>> = {
   nx: (old) => old === Infinity,
   xx: (old) => old !== Infinity,
@@ -64,7 +61,7 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
     const expiry = anyExpiry(args[1], unit, name.toLowerCase())
     const entry = keys.find(key)
     if (entry === undefined) return 0
-    // Deleting needs no time, which a master may not know.
+    // Deleting must not read the clock, because the master may not know the time.
     const end = expiry.ms === 0 ? 0 : keys.endOf(expiry)
     if (!options.every((option) => OPTIONS[option]?.(entry.expiresAtMs ?? Infinity, end))) return 0
     if (end === 0) keys.delete(key)
@@ -73,7 +70,10 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
   })
 }
 
-/** -2 without a key, and -1 without an expiry. A key that is still there has at least 1 ms, whatever the clock says. */
+/**
+ * Declares a `TTL`-style command. It replies -2 without a key, and -1 without an expiry. A key that is still there has
+ * at least 1 ms, whatever the clock says.
+ */
 function ending(name: string, summary: string, unitMs: number, since: (keys: Keyspace) => number): Command {
   return reading(`${name} key`, 2, summary, (key, _args, { keys }) => {
     const entry = keys.find(key)

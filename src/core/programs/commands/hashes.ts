@@ -11,7 +11,7 @@ import type { Args, Command, Context } from './command.js'
 import { decimal, decimalSum, integerSum } from './counters.js'
 import { randomArguments, randomRanks, scan } from './members.js'
 
-/** Empty if the key is absent. */
+/** Opens the hash at a key. It is empty if the key is absent. */
 const hashAt = (key: ByteString, { keys }: Context): HashTable => new HashTable(keys.openOrCreate(key, 'hash'))
 
 const valueAt = (key: ByteString, [, field]: Args, context: Context): ByteString | undefined =>

@@ -59,7 +59,7 @@ function copy(from: ByteString, args: Args, { keys, program }: Context): Reply {
   return 1
 }
 
-/** A command whose first argument says what it tells of the key in the second. Its reply is null without the key. */
+/** Declares a command with a subcommand and a key, such as `OBJECT`. It replies null if the key is absent. */
 function inspecting(
   usage: string,
   summary: string,
@@ -85,7 +85,7 @@ function inspecting(
   return { ...reading(usage, -2, summary, run, { keys: [2, 2, 1] }), keys: (args) => [keyOf(args)] }
 }
 
-/** The bytes of the trees' items, by evenly spread samples. */
+/** Estimates the bytes of the trees' items from evenly spaced samples. */
 function estimatedBytes(trees: readonly Tree[]): number {
   let bytes = 0
   for (const tree of trees) {
@@ -98,7 +98,7 @@ function estimatedBytes(trees: readonly Tree[]): number {
   return Math.round(bytes)
 }
 
-/** Redis' names for its general forms. GoKeyDB has one form for each type, whatever the size. */
+/** Redis' names for its general-purpose encodings. GoKeyDB has one encoding per type, whatever the size. */
 const ENCODINGS = {
   string: 'raw',
   hash: 'hashtable',

@@ -78,7 +78,10 @@ function blockingPop(name: string, isLast: boolean): Command {
   )
 }
 
-/** Undefined if the source is absent. @param ends whether each of the two is taken at its right end */
+/**
+ * Moves an element between lists. Returns it, or undefined if the source is absent.
+ * @param ends for source and destination, whether the right end is used
+ */
 function move(args: Args, [fromLast, toLast]: readonly [boolean, boolean], context: Context): ByteString | undefined {
   const source = listAt(required(args[0]), context)
   if (source === undefined) return undefined
@@ -88,7 +91,7 @@ function move(args: Args, [fromLast, toLast]: readonly [boolean, boolean], conte
   return values[0]
 }
 
-/** The rows of a command that moves an element, and of its blocking form. */
+/** Declares a command that moves an element, and its blocking variant. */
 function moving(name: string, syntax: string, arity: number, ends: (args: Args) => [boolean, boolean]): Command[] {
   const summary = 'Moves an element from an end of one list to an end of another'
   const keys = [1, 2, 1] as const
@@ -149,7 +152,7 @@ function remove(key: ByteString, [, amount, element]: Args, context: Context): R
   const list = listAt(key, context)
   if (list === undefined) return 0
   const found = search(list, required(element), wanted < 0, Math.abs(wanted) || Infinity).sort((a, b) => a - b)
-  // From the end, so that the other ranks stay valid. Neighbours go together.
+  // Remove from the end, so that the other ranks stay valid. Adjacent elements are removed together.
   for (let end = found.length, start = end - 1; end > 0; end = start--) {
     while (found[start - 1] === (found[start] as number) - 1) start--
     list.splice(found[start] as number, end - start)

@@ -1,4 +1,4 @@
-/** What hashes, sets and sorted sets have in common: scans, and picking by chance. */
+/** What hashes, sets and sorted sets have in common: scans, and random sampling. */
 import { Glob } from '../../../base/index.js'
 import type { Prng } from '../../../base/index.js'
 import { INTEGER_MAX, INTEGER_MIN, KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
@@ -46,7 +46,8 @@ export function createMatcher(pattern: ByteString, work: Work): (name: ByteStrin
   }
 }
 
-// Redis 7.0 ignores the count of a scan only for small collections of such entries. BullMQ expects pages otherwise.
+// Redis 7.0 ignores a scan's `COUNT` only for small collections of integers or short entries. BullMQ expects paging
+// otherwise.
 const isInteger = ([member]: Pair): boolean => /^-?\d{1,19}$/.test(member)
 const isShort = (pair: Pair): boolean => pair.every(({ length }) => length <= 64)
 
@@ -76,7 +77,7 @@ export function scan(
 
 /**
  * The count of `HRANDFIELD`, `SRANDMEMBER` or `ZRANDMEMBER`, and whether the option follows it.
- * @param args all, with the key
+ * @param args all arguments, including the key
  */
 export function randomArguments(args: Args, option?: string): { readonly count: number; readonly hasOption: boolean } {
   const count = bigint(args[1])
@@ -89,8 +90,8 @@ export function randomArguments(args: Args, option?: string): { readonly count: 
 }
 
 /**
- * Ranks below `size`, by chance: `count` different ones, or all in their order if there are no more. For a negative
- * count, exactly so many, which may repeat.
+ * Samples ranks below `size`: `count` distinct ones, or all in order if there are no more. A negative count samples
+ * exactly that many, with replacement.
  */
 export function randomRanks(size: number, count: number, { host, keys }: Context): number[] {
   if (size === 0) return []
@@ -99,7 +100,7 @@ export function randomRanks(size: number, count: number, { host, keys }: Context
   return count >= size ? listOf(size, (rank) => rank) : differentRanks(size, count, host.random)
 }
 
-/** The first steps of a Fisher–Yates shuffle, which keeps only the places that it has changed. */
+/** The first steps of a Fisher–Yates shuffle, which keeps only the positions that it has changed. */
 function differentRanks(size: number, count: number, random: Prng): number[] {
   const moved = new Map<number, number>()
   return listOf(count, (at) => {

@@ -8,7 +8,7 @@ import { COST } from '../work.js'
 import type { Context } from './command.js'
 import { createMatcher } from './members.js'
 
-/** A command for the origin travels in the log. */
+/** The size limit of a command that is delegated to the origin, because it is stored in the log. */
 const COMMAND_BYTES_MAX = 16_384
 
 type Page = readonly [cursor: ByteString, keys: Words]
@@ -46,7 +46,7 @@ function requestReply(words: Words, { host, keys, program: { database } }: Conte
   return new Interruption({ kind: 'command', words, mark })
 }
 
-/** A listing is right about each key that was not written since its mark, so only the others are read. */
+/** Brings a listing up to date. Only the keys written since its mark can be stale, so only those are read. */
 function correctListing(words: Words, listed: Words, scope: ListingScope, context: Context): Words {
   const { host, keys, program } = context
   const { mark, pattern, type, after, last, expiries } = scope
@@ -67,7 +67,7 @@ function correctListing(words: Words, listed: Words, scope: ListingScope, contex
   return changed.size === 0 ? found : found.sort()
 }
 
-/** For a `RANDOMKEY` whose key is gone by now, or that has found none. */
+/** The fallback for `RANDOMKEY`, if the origin found no key or its key no longer exists. */
 function pickKey(context: Context): Reply {
   for (let cursor = '0'; ;) {
     const page = runAtOrigin(['scan', cursor, 'count', '1000'], context)

@@ -1,4 +1,4 @@
-/** `EVAL` and its kin: the commands that a script may call, and with whose rights. */
+/** `EVAL` and related commands: which commands a script may call, and with which permissions. */
 import { isReservedChannel } from '../../../base/index.js'
 import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
@@ -27,7 +27,9 @@ const isPublish = (name: string): boolean => name === 'publish' || name === 'spu
 const covers = (patterns: readonly ByteString[], name: ByteString): boolean =>
   patterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern))
 
-/** The error for a command, with its name in lower case, that touches a key or channel that the client may not. */
+/**
+ * Returns the error reply if a command accesses a key or channel without permission. Its name must be in lower case.
+ */
 function denial(words: Words, command: Command | undefined, rights: ScriptRights | undefined): Reply | undefined {
   if (rights === undefined) return undefined
   const isChannel = isPublish(words[0] as string)
@@ -51,7 +53,7 @@ function denial(words: Words, command: Command | undefined, rights: ScriptRights
   )
 }
 
-/** @param words with the name in lower case */
+/** Executes a command that a script calls. @param words the command, with its name in lower case */
 function call(words: Words, context: Context, isReadOnly: boolean): Reply {
   const name = words[0] as string
   const command = context.commands.get(name)
@@ -69,7 +71,7 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
   )
 }
 
-/** The message is sent after the commit, too late for an error. */
+/** Validates and queues a script's message. It is sent after the commit, when an error could no longer be reported. */
 function publish([name, channel = '', payload = '']: Words, context: Context): Reply {
   const { host, keys, messages, stepIndex: step, commandIndex: command } = context
   if (channel.length > KEY_SIZE_BYTES_MAX || payload.length > VALUE_SIZE_BYTES_MAX)
@@ -90,7 +92,10 @@ function time(words: Words, { keys: { moment } }: Context): Reply {
   return [String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]
 }
 
-/** Redlock selects with `pcall`. If it could catch the error, it would take its locks in the wrong database. */
+/**
+ * Handles `SELECT` in a script. Its error must be uncatchable: Redlock selects with `pcall`, and would lock in the
+ * wrong database.
+ */
 function select(words: Words, { program: { database } }: Context): Reply {
   if (words.length !== 2) return WRONG_ARITY
   if (words[1] === String(database)) return OK
@@ -109,7 +114,7 @@ const evaluate =
     if (host.scripts === undefined) throw new CommandError('UNSUPPORTED this node runs no scripts')
     const declared = keysOf(args)
     let context: Context = { ...outer, mayBlock: false }
-    // A script's own errors may have any code, and those that it catches are its own business.
+    // Remembers a command error that needs a rollback. Errors that the script raises itself, or catches, cause none.
     let rejection: ByteString | undefined
     const result = host.scripts.run({
       sum,

@@ -12,7 +12,7 @@ import { randomArguments, randomRanks, scan } from './members.js'
 const ASCENDING_COUNT_MAX = 512
 const ALL = { keys: [1, -1, 1] } as const
 
-/** Empty if the key is absent. */
+/** Opens the set at a key. It is empty if the key is absent. */
 const setAt = (key: ByteString, { keys }: Context): HashTable => new HashTable(keys.openOrCreate(key, 'set'))
 const has = (set: HashTable, member: ByteString): boolean => set.rankOf(member) >= 0
 const membersOf = (set: HashTable): ByteString[] => listOf(set.size, (rank) => set.at(rank)[0])
@@ -45,7 +45,7 @@ function difference([first, ...rest]: readonly HashTable[]): ByteString[] {
   return membersOf(first as HashTable).filter((member) => !others.some((other) => has(other, member)))
 }
 
-/** The rows of a command that combines sets, and of its form that stores the result. */
+/** Declares a command that combines sets, and its `STORE` variant. */
 function combining(name: string, result: string, combine: (sets: readonly HashTable[]) => ByteString[]): Command[] {
   const combined = (keys: Args, context: Context): ByteString[] => combine(keys.map((key) => setAt(key, context)))
   return [

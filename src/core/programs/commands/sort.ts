@@ -36,8 +36,8 @@ function optionsOf(args: Args, mayStore: boolean): Options {
 }
 
 /**
- * A pattern counts as two keys that begin as all its keys do and then differ. So the client needs a right for that
- * prefix, and in database 0 the prefix has to contain the tag.
+ * The keys of `SORT`. A pattern counts as two keys that share only its literal prefix. So the client needs permission
+ * for that prefix, and in database 0 the prefix has to contain the tag.
  */
 function keysOf(args: Args, mayStore: boolean): Args {
   const { by = '', gets, destination } = optionsOf(args, mayStore)
@@ -81,7 +81,7 @@ function numberOf(text: ByteString | undefined): number {
   return number
 }
 
-/** In ascending order. A missing weight counts as 0, or comes before all texts. */
+/** Sorts elements by ascending weight. A missing weight counts as 0, or comes before all texts. */
 function inOrder(elements: Args, by: ByteString, isAlpha: boolean, context: Context): ByteString[] {
   context.keys.work.spend(2 * COST.item * elements.length * Math.log2(elements.length + 1))
   const weightOf = lookup(by, context)
@@ -97,7 +97,7 @@ function inOrder(elements: Args, by: ByteString, isAlpha: boolean, context: Cont
 function sort(key: ByteString, options: Options, context: Context): Reply {
   const { by, isAlpha, isDescending, count, gets, destination } = options
   const [size, elementAt] = sourceAt(key, context)
-  // A pattern without a star asks for the stored order, which a set does not have.
+  // A pattern without a star requests the stored order, which a set does not have.
   const isWeighted = by?.includes('*') ?? true
   const sorted =
     isWeighted || context.keys.find(key)?.type === 'set'

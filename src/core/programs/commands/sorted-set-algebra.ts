@@ -121,7 +121,7 @@ function difference({ inputs }: Operands): Scored[] {
 
 const byScore = (left: Scored, right: Scored): number => left[1] - right[1] || (left[0] < right[0] ? -1 : 1)
 
-/** The rows of a command that returns the result, and of the one that stores it. */
+/** Declares a command that combines sorted sets, and its `STORE` variant. */
 function combining(name: string, what: string, combine: (operands: Operands) => Scored[]): Command[] {
   const isWeighted = combine !== difference
   const options = isWeighted ? ['weights', 'aggregate'] : []

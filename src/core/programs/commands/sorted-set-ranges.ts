@@ -76,7 +76,7 @@ function rangeOf(order: Order, [, first = '', last = '']: Args, isReverse = fals
   }
 }
 
-/** What a command's name says. The rest is up to its options. */
+/** The range options that a command's name implies. Its arguments supply the rest. */
 interface Form {
   readonly order?: Order
   readonly isReverse?: boolean

@@ -77,7 +77,7 @@ function popFirst(
   return undefined
 }
 
-/** The rows of a command that pops at one end, and of its blocking form. */
+/** Declares a command that pops from one end, and its blocking variant. */
 function popping(name: string, isLast: boolean): Command[] {
   const score = `the ${isLast ? 'highest' : 'lowest'} score`
   return [

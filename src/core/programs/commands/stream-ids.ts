@@ -13,7 +13,7 @@ const INVALID = 'ERR Invalid stream ID specified as stream command argument'
 
 const scratch = Buffer.alloc(2 * PART_BYTES)
 
-/** @param sequence for an id that has only its first part */
+/** Parses a stream id. @param sequence the default if the id has no sequence part */
 export function idOf(text: ByteString | undefined, sequence = 0n): StreamId {
   const found = ID.exec(untilNul(text ?? ''))
   if (found === null) throw new CommandError(INVALID)
@@ -33,7 +33,7 @@ export const firstIdAt = (timeMs: number): StreamId => fixed(timeMs, PART_BYTES)
 
 export const haveSameTime = (left: StreamId, right: StreamId): boolean => left.startsWith(right.slice(0, PART_BYTES))
 
-/** @param id below `LAST_ID` */
+/** The smallest id above `id`, which must be below `LAST_ID`. */
 export function nextId(id: StreamId): StreamId {
   let at = id.length - 1
   while (id[at] === '\xff') at--

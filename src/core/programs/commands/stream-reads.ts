@@ -8,7 +8,7 @@ import { blocked, reading } from './command.js'
 import type { Args, Blocking, Command, Context } from './command.js'
 import { above, boundOf, idOf, idText } from './stream-ids.js'
 
-/** How many entries `XINFO STREAM FULL` shows, unless it is told. */
+/** How many entries `XINFO STREAM FULL` shows by default. */
 const INFO_ENTRY_COUNT = 10
 
 /** An absent key is an empty stream, and is created only if that is changed. */
@@ -21,7 +21,7 @@ export function existingStream(key: ByteString, context: Context): Stream {
 
 const entryAt = (stream: Stream, rank: number): Reply => [idText(stream.entries.keyAt(rank)), stream.fieldsAt(rank)]
 
-/** @param count 0 for all */
+/** The entries from a rank onwards, as replies. @param count the maximum, or 0 for all */
 const entriesFrom = (stream: Stream, from: number, count: number): Reply[] =>
   listOf(Math.min(stream.entries.size - from, count || Infinity), (at) => entryAt(stream, from + at))
 
@@ -70,7 +70,7 @@ function readArguments(args: Args): { keys: Args; count: number; blocking: Block
 function read(_key: ByteString, args: Args, context: Context): Reply {
   const { keys, count, blocking } = readArguments(args)
   const flat: Reply[] = []
-  // A command that waits is tried again with the ids for which `$` stands now.
+  // A blocked command is retried with each `$` resolved to the current last id.
   const words = ['xread', ...args.slice(0, -keys.length)]
   for (const key of keys) {
     const [stream, given] = [streamAt(key, context), args[words.length - 1]]

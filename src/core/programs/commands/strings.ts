@@ -10,7 +10,7 @@ import { COUNTER_COMMANDS } from './counters.js'
 import { isTimeUnit, positiveExpiry } from './expiry.js'
 import { SUBSEQUENCE_COMMAND } from './subsequence.js'
 
-/** It does not read the value. */
+/** A string's length, or 0 if the key is absent. Does not load the value. */
 const lengthOf = (key: ByteString, { keys }: Context): number => keys.findAs(key, 'string')?.content.length ?? 0
 
 /** As in Redis, the option may be repeated, and a wrong time is only an error if the key exists. */

@@ -10,7 +10,7 @@ import type { Args, Context } from './command.js'
 /** The work of one cell of the table. It limits the table to about 20 MB. */
 const CELL_COST = 0.03
 
-/** Bytes that follow each other in both strings, and where they begin in each. */
+/** A common substring: its offset in each string, and its length. */
 type Run = [left: number, right: number, length: number]
 
 /** The runs of the subsequence, last first. Of several longest ones, it finds the one that Redis does. */

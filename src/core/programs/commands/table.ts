@@ -8,7 +8,7 @@ import { SORTED_SET_COMMANDS } from './sorted-sets.js'
 import { STREAM_COMMANDS } from './streams.js'
 import { STRING_COMMANDS } from './strings.js'
 
-/** By the names that Redis has for its groups. */
+/** The commands, by Redis' command group names. */
 export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
   string: STRING_COMMANDS,
   generic: KEY_COMMANDS,

@@ -9,11 +9,11 @@ import type { ByteString, Effects, KeyEffect, TreeEffect, ValueType } from '../.
 import { bytesOf } from './byte-strings.js'
 import type { Content } from './content.js'
 
-/** A key that exists. It never changes. */
+/** An immutable version of an existing key. */
 export interface Entry {
   readonly type: ValueType
   readonly revision: number
-  /** In logged time, which may be ahead of the clocks (`Moment.aheadMs`). */
+  /** The expiry in logged time, which may be ahead of the clocks (`Moment.aheadMs`). */
   readonly expiresAtMs: number | undefined
   /** A string's value, or a collection's root. */
   readonly content: Content
@@ -47,7 +47,7 @@ export const keyEffect = (
   revisionOffsets
 })
 
-/** Replicas may differ in their garbage if one has lost a root, so its records are logged whole. */
+/** Garbage records are logged in full, because the replicas' garbage may differ if one has lost a root. */
 export const treeEffect = (id: ByteString, before: Content | undefined, after: Content | undefined): TreeEffect => ({
   id: bytesOf(id),
   patch: after?.patchFrom(id.length === GARBAGE_ID_BYTES ? undefined : before)
@@ -92,7 +92,7 @@ export class ChangeMerger {
     else last.after = after
   }
 
-  /** @param revision the partition's newest after the batch */
+  /** @param revision the partition's newest revision after the batch */
   buildEffects(revision: number): Pick<Effects, 'keys' | 'trees'> {
     const keys = this.#keys.map(({ key, before, after, revisions }) =>
       keyEffect(key, before, after, Buffer.from(revisions.map((each) => revision - each)))

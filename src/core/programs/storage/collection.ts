@@ -19,7 +19,7 @@ export const emptyRoot = (type: CollectionType): Root => ({
 export class Collection implements TreeOwner {
   readonly key: ByteString
   readonly type: CollectionType
-  /** The first has an item for each element. */
+  /** The collection's trees. The first has one item per element. */
   readonly trees: readonly Tree[]
   /** See `Root.flags`. They are stored with the next change of a tree. */
   flags: number

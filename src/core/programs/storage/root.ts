@@ -1,6 +1,6 @@
 /**
- * The value of a collection's key: the root nodes of its trees. What describes them comes last, so that most changes
- * are one short patch. Records of garbage have the same form.
+ * The value of a collection's key: the root nodes of its trees. Their metadata comes last, so that most changes are one
+ * short patch. Records of garbage have the same form.
  *
  *     nodes ‖ length(2) of each node but the last ‖ height(1) of each ‖ number of nodes(1) ‖ flags(1)
  */
@@ -26,7 +26,7 @@ export function encodeRoot({ nodes, flags }: Root): ByteString {
 /** The length of `encodeRoot`. */
 export const rootBytes = ({ nodes }: Root): number => nodes.reduce((sum, node) => sum + node.sizeBytes + 3, 0)
 
-/** `TreeNode.diffCounts` for a root. If it returns false, what it has visited means nothing. */
+/** `TreeNode.diffCounts` for a root. If it returns false, the caller must discard the visited bytes. */
 export function diffRootCounts(root: Root, before: Root, visit: (offset: number, byte: number) => void): boolean {
   if (root.flags !== before.flags || root.nodes.length !== before.nodes.length) return false
   let start = 0

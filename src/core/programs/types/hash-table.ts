@@ -37,7 +37,7 @@ export class HashTable {
     return (this.#collection.flags & IS_SORTED) !== 0
   }
 
-  /** @param rank from 0 to `size` - 1 */
+  /** The field and value at a rank, from 0 to `size` - 1. */
   at(rank: number): Pair {
     return pairOf(this.#tree.valueAt(rank))
   }
@@ -100,9 +100,9 @@ export class HashTable {
   }
 
   /**
-   * One step of a scan: what it finds, and the next cursor, which is 0 at the end. A cursor is a hash,
-   * so a scan misses no field that exists throughout, even if the table changes its order meanwhile.
-   * @param isCompact a small table comes whole if this holds for all its entries
+   * One step of a scan: what it finds, and the next cursor, which is 0 at the end. A cursor is a hash, so a scan misses
+   * no field that exists throughout, even if the table changes its order meanwhile.
+   * @param isCompact a small table is returned in a single step if this holds for all its entries
    */
   scan(
     cursor: number,

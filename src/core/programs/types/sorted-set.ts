@@ -5,9 +5,9 @@ import type { Item, Tree } from '../storage/tree.js'
 import { HashTable } from './hash-table.js'
 
 const SCORE_BYTES = 8
-/** So many bytes of a member are in its item's key. The rest is the item's value. */
+/** At most this many bytes of a member are in its item's key. The rest is the item's value. */
 const PREFIX_BYTES = 120
-/** Sorts after every such prefix. */
+/** Sorts after every member prefix. */
 const AFTER_ALL = '\xff'.repeat(PREFIX_BYTES + 1)
 
 const scratch = Buffer.alloc(SCORE_BYTES)

@@ -11,7 +11,9 @@ const COUNT_BYTES = 7
 export const FIRST_ID: StreamId = '\0'.repeat(ID_BYTES)
 export const LAST_ID: StreamId = '\xff'.repeat(ID_BYTES)
 
-/** What a stream remembers of entries that it may no longer have. */
+/**
+ * A stream's metadata that outlives its entries: the last id, the highest deleted id, and the count of added entries.
+ */
 export interface StreamHistory {
   readonly lastId: StreamId
   readonly maxDeletedId: StreamId
@@ -48,7 +50,7 @@ export class Stream {
     this.#history.splice(0, this.#history.size, [{ key: '', value: encodeHistory(history) }])
   }
 
-  /** The fields and values of an entry, in turn. */
+  /** An entry's alternating fields and values. */
   fieldsAt(rank: number): ByteString[] {
     return unsized(this.entries.valueAt(rank))
   }

@@ -9,21 +9,21 @@ import type { CommonHeaders } from './reply.js'
 const FULL_BYTES = 32 * 1024
 
 /**
- * A part of an answer, which many streams can send without copying it. A large one counts once against the server's
- * limit for answers.
+ * A part of a response, which many streams can send without copying it. A large one counts once against the server's
+ * limit for responses.
  */
 export class Piece {
-  /** The bytes of a small piece as Latin-1, so that many pieces can be joined cheaply. */
+  /** The bytes of a small chunk as Latin-1, so that many chunks can be concatenated cheaply. */
   readonly content: string | Buffer
   #holderCount = 0
-  /** The client that it counts for while it is held: that of the first holder. */
+  /** The client that is charged for the chunk while it is held: that of the first holder. */
   #client: Client | undefined
 
   constructor(bytes: Buffer) {
     this.content = bytes.length < LARGE_ANSWER_BYTES_MIN ? bytes.toString('latin1') : bytes
   }
 
-  /** Counts the piece until each `hold` has had its `release`. @returns false if there is no capacity for it */
+  /** Counts the chunk until each `hold` has had its `release`. @returns false if there is no capacity for it */
   hold(answers: Budget, client: Client): boolean {
     if (this.#holderCount === 0) {
       if (!answers.takeOrAll(client, this.content.length)) return false
@@ -42,7 +42,7 @@ export interface StreamOwner {
   /** The stream was full, and has capacity again. */
   onDrain(): void
   /**
-   * The request has failed after its answer had begun, for example because the server stops. The owner has to end the
+   * The request has failed after its response had begun, for example because the server stops. The owner has to end the
    * stream.
    */
   onFail(detail: KvErrorDetail): void
@@ -74,7 +74,7 @@ function flushSome(): void {
 }
 
 /**
- * An answer whose body is sent piece by piece. What is written in one turn of the event loop goes out in one system
+ * A response whose body is sent chunk by chunk. What is written in one turn of the event loop goes out in one system
  * call. A client that reads nothing is disconnected by `Connections.closeStalled`.
  */
 export class AnswerStream {
@@ -106,16 +106,16 @@ export class AnswerStream {
   }
 
   /**
-   * Writes text whose only use is to break a silence. Not while earlier bytes wait: they would pile up, and hide that
-   * the client reads nothing.
+   * Writes keep-alive text. Skipped while earlier bytes wait: they would pile up, and hide that the client reads
+   * nothing.
    */
   writeIfIdle(latin1: string): void {
     if (this.#text === '' && this.#exchange.response.writableLength === 0) this.writeText(latin1)
   }
 
   /**
-   * @param before Latin-1 text that precedes the piece
-   * @returns false, and writes nothing, if the server holds too many bytes of answers
+   * @param before Latin-1 text that precedes the chunk
+   * @returns false, and writes nothing, if the server holds too many bytes of responses
    */
   write(piece: Piece, before = ''): boolean {
     const { content } = piece
@@ -153,8 +153,8 @@ export class AnswerStream {
   }
 
   /**
-   * Ends the answer. If it is not `complete`, the connection is closed in mid-answer, so that even a client that reads
-   * no error notices.
+   * Ends the response. If it is not `complete`, the connection is closed in mid-response, so that even a client that
+   * reads no error notices.
    */
   end(how: 'complete' | 'broken'): void {
     this.flush()
@@ -164,7 +164,7 @@ export class AnswerStream {
       shared
     } = this.#exchange
     this.#exchange.abandon(200)
-    // node:http treats a connection as idle once its answer has ended, and might close it before the kernel has
+    // node:http treats a connection as idle once its response has ended, and might close it before the kernel has
     // everything.
     response.write('', () => {
       if (how === 'complete')

@@ -1,11 +1,11 @@
-/** What all answers with server-sent events (WHATWG HTML, section 9.2) share. */
+/** Helpers for responses with server-sent events (WHATWG HTML, section 9.2). */
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { Exchange } from '../exchange.js'
 import type { AnswerStream } from './answer-stream.js'
 import { errorObject } from './error-status.js'
 import { CommonHeaders } from './reply.js'
 
-/** `X-Accel-Buffering` keeps nginx from collecting events. */
+/** `X-Accel-Buffering` keeps nginx from buffering events. */
 export const eventHeaders = new CommonHeaders(
   'Content-Type',
   'text/event-stream',
@@ -15,11 +15,11 @@ export const eventHeaders = new CommonHeaders(
   'no'
 )
 
-/** A comment, which clients ignore. Clients and proxies give up on a silent connection. */
+/** An SSE comment, which clients ignore. Clients and proxies time out a silent connection. */
 export const KEEP_ALIVE = ': alive\n\n'
 
 /**
- * Lets a request last until its client leaves, its token lapses or the server stops.
+ * Admits a long-lived request, which runs until its client disconnects, its token becomes invalid or the server stops.
  * @returns false if it is settled, for example because there are too many
  */
 export function admitEventStream(exchange: Exchange): boolean {

@@ -14,8 +14,8 @@ for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
   escapes[(byte as string).charCodeAt(0)] = (letter as string).charCodeAt(0)
 
 /**
- * Longer keys and values are copied whole, and then checked four bytes at a time. For shorter ones, a loop is quicker
- * than the call that copies.
+ * Longer keys and values are copied in one call, and then checked four bytes at a time. For shorter ones, a loop is
+ * quicker than the call that copies.
  */
 const LOOPED_BYTES_MAX = 32
 /**
@@ -79,7 +79,7 @@ export class JsonWriter {
     this.#buffer = Buffer.allocUnsafe(sizeBytes)
   }
 
-  /** What was written. */
+  /** The bytes written so far. */
   get bytes(): Buffer {
     return this.#buffer.subarray(0, this.#size)
   }
@@ -89,7 +89,7 @@ export class JsonWriter {
     return this.#size
   }
 
-  /** Takes back the last bytes. */
+  /** Removes the last `sizeBytes` bytes. */
   back(sizeBytes: number): this {
     this.#size -= sizeBytes
     return this
@@ -111,7 +111,7 @@ export class JsonWriter {
     return this
   }
 
-  /** Like `ascii`, for text that is repeated many times in a large answer. */
+  /** Like `ascii`, for text that is repeated many times in a large response. */
   literal({ length, first, second, third, fourth }: Literal): this {
     this.#reserve(LITERAL_BYTES_MAX)
     const view = this.#view ?? this.#newView()
@@ -131,7 +131,7 @@ export class JsonWriter {
     return this
   }
 
-  /** Appends a whole number from 0 to 2^53. */
+  /** Appends an integer from 0 to 2^53. */
   whole(number: number): this {
     let digitCount = 1
     for (let limit = 10; limit <= number; limit *= 10) digitCount++

@@ -3,26 +3,26 @@ import type { Connection } from '../connection/connections.js'
 import type { HttpShared } from '../shared.js'
 
 /**
- * Answers (HTTP responses) of this size or larger count against the server's memory limit for large answers.
- * `response.end` is called only when the kernel has all bytes of such an answer. If it were called earlier, node:http
- * would treat the connection as idle, and a server shutdown would close the connection in mid-answer. Smaller answers
- * fit into the socket's buffers.
+ * Responses of this size or larger count against the server's memory limit for large responses. `response.end` is
+ * called only when the kernel has all bytes of such a response. If it were called earlier, node:http would treat the
+ * connection as idle, and a server shutdown would close the connection in mid-response. Smaller responses fit into the
+ * socket's buffers.
  */
 export const LARGE_ANSWER_BYTES_MIN = 16 * 1024
 
-/** A large answer that is being sent. */
+/** A large response that is being sent. */
 export interface LargeAnswer {
-  /** To be called when writing the answer to the socket begins. */
+  /** To be called when writing the response to the socket begins. */
   readonly onWriteStart: () => void
-  /** To be called when the kernel has the whole answer. */
+  /** To be called when the kernel has the whole response. */
   readonly onFlushed: () => void
 }
 
 /**
- * Tracks a large answer whose size the caller has reserved in `answers` for `client`. The reservation is released when
- * the answer is sent or its connection closes. The connection is closed if the client does not read the answer within
- * `answerTimeoutMs`. This timeout restarts whenever the client finishes reading an earlier large answer on the same
- * connection.
+ * Tracks a large response whose size the caller has reserved in `answers` for `client`. The reservation is released
+ * when the response is sent or its connection closes. The connection is closed if the client does not read the response
+ * within `answerTimeoutMs`. This timeout restarts whenever the client finishes reading an earlier large response on the
+ * same connection.
  */
 export function awaitLargeAnswer(
   { largeAnswers, onClose, socket }: Connection,

@@ -21,7 +21,7 @@ export function headerLines(headers: readonly Header[]): string {
  */
 export const flatten = (latin1: string): string => Buffer.from(latin1, 'latin1').toString('latin1')
 
-/** Headers that many answers share. */
+/** Headers that many responses share. */
 export class CommonHeaders {
   readonly pairs: readonly Header[]
   readonly lines: string
@@ -35,12 +35,12 @@ export class CommonHeaders {
 export const noHeaders = new CommonHeaders()
 export const jsonHeaders = new CommonHeaders('Content-Type', 'application/json')
 /**
- * `no-store` is needed because a cached answer would make a linearizable read stale. Without this header, a caching
- * proxy may store the answer: Varnish, for example, caches every answer to a GET for two minutes.
+ * `no-store` is needed because a cached response would make a linearizable read stale. Without this header, a caching
+ * proxy may store the response: Varnish, for example, caches every response to a GET for two minutes.
  */
 export const readJsonHeaders = new CommonHeaders('Content-Type', 'application/json', 'Cache-Control', 'no-store')
 export const NDJSON = 'application/x-ndjson'
-/** For an answer that may come line by line. nginx would otherwise hold the lines back. */
+/** For a response that may come line by line. nginx would otherwise hold the lines back. */
 export const lineHeaders = new CommonHeaders(
   'Content-Type',
   NDJSON,
@@ -58,17 +58,17 @@ export interface FailOptions {
 }
 
 /**
- * Answers a request, whether node:http or the faster parser in `fast/` has read it. The first answer counts; later
- * calls do nothing.
+ * Responds to a request, whether node:http or the faster parser in `fast/` has read it. The first response counts;
+ * later calls do nothing.
  */
 export interface Reply {
-  /** Answers with a body, by default with status 200. `common` has the content type. */
+  /** Responds with a body, by default with status 200. `common` has the content type. */
   succeed(body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[], status?: number): void
-  /** Answers without a body, by default with status 204. */
+  /** Responds without a body, by default with status 204. */
   succeedEmpty(headers: Header[], status?: number): void
-  /** Answers 200 with JSON. */
+  /** Responds with status 200 and JSON. */
   succeedJson(text: string): void
-  /** Answers with an error. */
+  /** Responds with an error. */
   fail(detail: KvErrorDetail, options?: FailOptions): void
 }
 
@@ -94,17 +94,17 @@ export function errorHeaders(detail: KvErrorDetail, text: string, more: readonly
 /** The error that a client gets if this program has a bug. */
 export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected; the log of this node says more' }
 
-/** The error of a node that cannot answer questions about its cluster yet. */
+/** The error of a node that cannot serve requests about its cluster yet. */
 export const withoutCluster: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet' }
 
-/** The error for when too many requests on keys have no answer yet. */
+/** The error for when too many requests on keys are pending. */
 export const requestsOverloaded: KvErrorDetail = {
   code: 'overloaded',
   reason: 'too many requests are waiting',
   retryAfterSeconds: 1
 }
 
-/** The error for when too many requests for reports have no answer yet. */
+/** The error for when too many requests for reports are pending. */
 export const reportsOverloaded: KvErrorDetail = {
   code: 'overloaded',
   reason: 'too many reports are being asked for',
@@ -118,7 +118,7 @@ export const bodiesOverloaded: KvErrorDetail = {
   retryAfterSeconds: 1
 }
 
-/** The error for when the server already holds too many bytes of large answers. */
+/** The error for when the server already holds too many bytes of large responses. */
 export const answersOverloaded: KvErrorDetail = {
   code: 'overloaded',
   reason: 'too many bytes of answers at once',

@@ -1,6 +1,6 @@
 import type { RequestTrace } from '../../../ports/index.js'
 
-/** The header `Server-Timing` (W3C), which a client asks for with `X-Timing`. */
+/** The header `Server-Timing` (W3C), which a client requests with `X-Timing`. */
 
 function metric(name: string, ms: number | undefined, description?: string | number): string {
   // A reason for a failure may come from another node, and may have any characters.

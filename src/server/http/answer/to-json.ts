@@ -4,5 +4,5 @@ import { memoized } from '../../../base/index.js'
 export const toJson = (report: unknown): string =>
   JSON.stringify(report, (_name, value: unknown) => (value === undefined ? null : value))
 
-/** The same as bytes. A report that the node gives to many clients is written once. */
+/** Like `toJson`, but returns bytes. Memoized, so a report for many clients is serialized once. */
 export const jsonBytes = memoized((report: object): Uint8Array => Buffer.from(toJson(report)))

@@ -5,15 +5,15 @@ import type { Caller } from '../../access/index.js'
 import { RequestOrder } from './request-order.js'
 
 /**
- * Maximum number of unanswered requests of one connection. At this limit, reading from the connection pauses until one
- * is answered.
+ * Maximum number of pending requests of one connection. At this limit, reading from the connection pauses until one
+ * completes.
  */
 export const PIPELINED_REQUESTS_MAX = 128
 
 /** A request whose body may still arrive. */
 interface NewestRequest {
   readonly isComplete: boolean
-  /** Whether the request has its answer. */
+  /** Whether the request has its response. */
   readonly settled: boolean
   abandon(status: number): void
 }
@@ -27,24 +27,24 @@ export interface Connection {
   readonly slot: Slot
   /** How many requests node:http has read, which is also the number of the newest one. */
   requestCount: number
-  /** How many of these requests are not answered completely yet. */
+  /** How many of the requests that node:http has read still lack a complete response. */
   unansweredCount: number
-  /** The last request that node:http has read, until it is complete and its answer is sent. */
+  /** The last request that node:http has read, until it is complete and its response is sent. */
   newestRequest: NewestRequest | undefined
-  /** Called each time node:http has sent an answer. */
+  /** Called each time node:http has sent a response. */
   afterAnswer: (() => void) | undefined
   /** Whether `keepOpen` was called. */
   isKept: boolean
-  /** The last answer is being sent, and further input is discarded (RFC 9112 section 9.6). */
+  /** The last response is being sent, and further input is discarded (RFC 9112 section 9.6). */
   closing: boolean
   /**
-   * Whether no request or answer is in progress, judging by the input read so far. The HTTP parser in `fast/` reads
+   * Whether no request or response is in progress, judging by the input read so far. The HTTP parser in `fast/` reads
    * each connection first and sets this function. The function is replaced if the connection is handed over to
    * node:http.
    */
   isIdle: () => boolean
   /**
-   * The socket's `bytesRead` when node:http sent its last answer. `forgetStrayBytes` can raise this field later. If
+   * The socket's `bytesRead` when node:http sent its last response. `forgetStrayBytes` can raise this field later. If
    * `bytesRead` exceeds this field, another request has begun to arrive.
    */
   bytesAnswered: number
@@ -52,17 +52,17 @@ export interface Connection {
   bytesSeen: number
   /**
    * When the connection became quiet, by `performance.now()`. Quiet means that no bytes arrive and no request is
-   * waiting for its answer.
+   * waiting for its response.
    */
   quietSinceMs: number
-  /** The time at which the connection last received a request or sent an answer, by `performance.now()`. */
+  /** The time at which the connection last received a request or sent a response, by `performance.now()`. */
   activeAtMs: number
   /**
-   * Bytes of answers that the client had not read at the last check, all bytes written by then, and when either last
+   * Bytes of responses that the client had not read at the last check, all bytes written by then, and when either last
    * changed. A slow reader of a stream with equal pages has the same number of unread bytes at each check.
    */
   unreadAnswers: { readonly sizeBytes: number; readonly writtenBytes: number; readonly sinceMs: number } | undefined
-  /** A timer for each large answer being sent, kept until the whole answer has been passed to the kernel. */
+  /** A timer for each large response being sent, kept until the whole response has been passed to the kernel. */
   readonly largeAnswers: Set<NodeJS.Timeout>
   readonly order: RequestOrder
   /**
@@ -86,19 +86,20 @@ const FIRST_REQUEST_MS = 1000
 const TCP_KEEPALIVE_DELAY_MS = 120_000
 
 /**
- * Sets socket options that a connection does not need if it closes after a single small answer. They are not set on
+ * Sets socket options that a connection does not need if it closes after a single small response. They are not set on
  * every new connection, because they cost five system calls, and some clients open a connection for each request.
  */
 export function keepOpen(connection: Connection): void {
   if (connection.isKept) return
   connection.isKept = true
-  // `setNoDelay` turns off Nagle's algorithm, so that no answer waits for the TCP acknowledgement of the previous one.
+  // `setNoDelay` turns off Nagle's algorithm, so that no response waits for the TCP acknowledgement of the previous
+  // one.
   connection.socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS)
 }
 
 /**
- * Whether requests wait for their answers, other than one whose body is still arriving. If the input is faulty or ends,
- * these are answered first.
+ * Whether requests wait for their responses, other than one whose body is still arriving. If the input is faulty or
+ * ends, their responses are sent first.
  */
 export function hasEarlierUnanswered({ unansweredCount, newestRequest }: Connection): boolean {
   return unansweredCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)
@@ -126,7 +127,7 @@ export class Connections {
 
   /**
    * Registers a new connection until it closes.
-   * @param lastWords what its client is sent if it has to make room while it is anonymous
+   * @param lastWords the response that is sent if the connection is evicted while it is anonymous
    */
   open(socket: Socket, lastWords?: string): Connection {
     const caller = callerOf(socket)
@@ -182,7 +183,7 @@ export class Connections {
     return connection
   }
 
-  /** The connection is closed, or belongs to another protocol from now on. */
+  /** Unregisters a connection that has closed or moved to another protocol. */
   forget(connection: Connection): void {
     connection.slot.release()
     this.#bySocket.delete(connection.socket)
@@ -227,7 +228,7 @@ export class Connections {
     for (const { socket } of this.#bySocket.values()) socket.destroy()
   }
 
-  /** Answers all pending requests with an error, because the server stops. */
+  /** Fails all pending requests, because the server stops. */
   giveUp(): void {
     this.#hasGivenUp = true
     for (const { order } of this.#bySocket.values()) order.giveUp()
@@ -246,7 +247,7 @@ export class Connections {
     })
   }
 
-  /** Closes the connections of clients that have not read anything of their answers for `limitMs`. */
+  /** Closes the connections of clients that have not read anything of their responses for `limitMs`. */
   closeStalled(nowMs: number, limitMs: number): void {
     for (const connection of this.#bySocket.values()) {
       const { socket, unreadAnswers } = connection
@@ -259,9 +260,9 @@ export class Connections {
   }
 
   /**
-   * Makes a node:http connection count as idle again if the bytes that arrived after its last answer were not the start
-   * of a request. Such stray bytes can be a line break, or the body of a refused request. Bytes count as stray after
-   * `limitMs` of silence, because the headers of a real request would have timed out by then.
+   * Makes a node:http connection count as idle again if the bytes that arrived after its last response were not the
+   * start of a request. Such stray bytes can be a line break, or the body of a rejected request. Bytes count as stray
+   * after `limitMs` of silence, because the headers of a real request would have timed out by then.
    */
   forgetStrayBytes(nowMs: number, limitMs: number): void {
     for (const connection of this.#bySocket.values()) {

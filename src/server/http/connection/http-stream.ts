@@ -14,8 +14,8 @@ const PIECE_BYTES = { admitted: 4096, anonymous: 256 }
 type Done = (error?: Error | null) => void
 
 /**
- * What node:http gets instead of a socket, which it would read without pause. Input is passed on only while the
- * connection may have more requests and clients have time. Until then it waits in the socket, never in this stream.
+ * The stream that node:http gets instead of a socket, which it would read without pause. Input is passed on only while
+ * the connection may have more requests and clients have time. Until then it waits in the socket, never in this stream.
  */
 export class HttpStream extends Duplex {
   readonly socket: Socket
@@ -43,19 +43,19 @@ export class HttpStream extends Duplex {
     this.on('resume', () => socket.resume())
   }
 
-  /** To be called each time node:http has sent an answer. */
+  /** To be called each time node:http has sent a response. */
   onAnswered(): void {
     if (this.#connection.unansweredCount === PIPELINED_REQUESTS_MAX - 1) this.socket.resume()
     this.#passEnd()
   }
 
-  /** As of a socket. node:http calls it to time idle connections. */
+  /** Mirrors `net.Socket.setTimeout`. node:http calls it to time idle connections. */
   setTimeout(timeoutMs: number): this {
     this.socket.setTimeout(timeoutMs)
     return this
   }
 
-  /** As of a socket. node:http calls it after the last answer. */
+  /** Mirrors `net.Socket.destroySoon`. node:http calls it after the last response. */
   destroySoon(): void {
     this.end(() => this.destroy())
   }
@@ -99,7 +99,7 @@ export class HttpStream extends Duplex {
       if (slice.isOver || connection.unansweredCount >= PIPELINED_REQUESTS_MAX || this.isPaused())
         return socket.pause().unshift(chunk.subarray(at))
       const isInBody = connection.newestRequest?.isComplete === false
-      if (connection.closing && !isInBody) return // no further request is answered
+      if (connection.closing && !isInBody) return // no further request is served
       const piece = chunk.subarray(at, at + this.#pieceBytesMax(isInBody))
       slice.run(() => {
         this.push(piece)
@@ -121,8 +121,8 @@ export class HttpStream extends Duplex {
   }
 
   /**
-   * At the end of the input, node:http would close the connection without further answers. So it learns of the end only
-   * when a client that has closed its sending side, as `nc -N` does, has got them.
+   * At the end of the input, node:http would close the connection without further responses. So it learns of the end
+   * only when a client that has closed its sending side, as `nc -N` does, has received them.
    */
   readonly #passEnd = (): void => {
     if (this.socket.readableEnded && !hasEarlierUnanswered(this.#connection)) this.push(null)

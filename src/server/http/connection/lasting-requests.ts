@@ -3,7 +3,8 @@ import type { KvErrorDetail } from '../../../base/index.js'
 import { type Budget, RESOURCES } from '../../../ports/index.js'
 
 /**
- * The share of all connections that lasting requests may have. The rest stays free for reads, writes and health checks.
+ * The share of all connections that long-lived requests may have. The rest stays free for reads, writes and health
+ * checks.
  */
 const CONNECTIONS_SHARE_MAX = 0.75
 
@@ -18,8 +19,8 @@ interface LastingRequest {
 }
 
 /**
- * The requests that keep their connection busy for long: watches, subscriptions, scans as streams, and waits for a key
- * or the map. They end if their token lapses.
+ * Tracks long-lived requests: watches, subscriptions, scans as streams, and waits for a key or the map. They end if
+ * their token becomes invalid.
  */
 export class LastingRequests {
   readonly #budget: Budget
@@ -34,7 +35,7 @@ export class LastingRequests {
   /**
    * Registers a request until it is settled.
    * @param finish called, perhaps more than once, when the server stops. It should bring the request to an orderly end
-   * @returns false if the request is settled, for example because there are too many and it was refused
+   * @returns false if the request is settled, for example because there are too many and it was rejected
    */
   enter(request: LastingRequest, finish: () => void): boolean {
     const { client } = request

@@ -20,26 +20,23 @@ export interface OrderedRequest {
   blocker: OrderedRequest | undefined
   /** Whether the node may have begun to work on the request. */
   isBegun: boolean
-  /** Whether the request is answered, or its client has disconnected. */
+  /** Whether the request has its response, or its client has disconnected. */
   readonly settled: boolean
-  /**
-   * Runs a step of the work. If the step throws, this request is answered with an error, and other requests are not
-   * affected.
-   */
+  /** Runs a step of the work. If the step throws, this request fails, and other requests are not affected. */
   run(step: () => void): void
   fail(detail: KvErrorDetail): void
 }
 
 /**
  * Maximum number of requests of one connection that run concurrently. This also bounds the search for runnable requests
- * after each answer. A bound is needed because node:http accepts any number of pipelined requests.
+ * after each response. A bound is needed because node:http accepts any number of pipelined requests.
  */
 const CONCURRENT_MAX = 128
 
 /** Stands for the keys of a request that has more than one. */
 export const MANY_KEYS = new Uint8Array(0)
 
-/** The unanswered requests of one connection, in the order in which they arrived. */
+/** The pending requests of one connection, in the order in which they arrived. */
 export class RequestOrder {
   readonly #unanswered: OrderedRequest[] = []
   #waitingCount = 0
@@ -81,8 +78,8 @@ export class RequestOrder {
   }
 
   /**
-   * Answers all unanswered requests with an error, because the node stops. They are failed from newest to oldest,
-   * because failing an older request first would let the requests that wait for it begin.
+   * Fails all pending requests, because the node stops. They are failed from newest to oldest, because failing an older
+   * request first would let the requests that wait for it begin.
    */
   giveUp(): void {
     for (const request of this.#unanswered.toReversed()) request.fail(errorAtStop(request))
@@ -106,7 +103,7 @@ export class RequestOrder {
     request.blocker = undefined
     const place = this.#unanswered.lastIndexOf(request)
     if (place >= CONCURRENT_MAX) return false
-    // The search begins with the newest earlier request, which is probably answered last. With that request as the
+    // The search begins with the newest earlier request, which probably completes last. With that request as the
     // blocker, the search rarely has to be repeated.
     for (let index = place - 1; index >= 0; index--) {
       const earlier = this.#unanswered[index]
@@ -118,7 +115,7 @@ export class RequestOrder {
   }
 }
 
-/** The error for a request that a stopping node has not answered. */
+/** The error for a request that is still pending when the node stops. */
 function errorAtStop({ isBegun, isSafe, key }: OrderedRequest): KvErrorDetail {
   if (!isBegun || isSafe) return { code: 'stopping' }
   return {

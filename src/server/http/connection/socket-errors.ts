@@ -17,7 +17,7 @@ const MALFORMED = {
   durationMs: 0
 }
 
-/** The answer to a malformed request: its error code is `bad_request`, its HTTP status is `status`. */
+/** The response to a malformed request: its error code is `bad_request`, its HTTP status is `status`. */
 export interface SocketError {
   readonly status: number
   readonly field: string
@@ -31,7 +31,7 @@ export const tooSlow: SocketError = { status: 408, field: 'request', reason: 'di
 export const cutShort: SocketError = { status: 400, field: 'request', reason: 'ended before it was complete' }
 
 /**
- * The answers to errors that node:http reports before there is a request object, by error code. All other codes mean
+ * The responses to errors that node:http reports before there is a request object, by error code. All other codes mean
  * that the input is not HTTP.
  */
 const errorByCode: ReadonlyMap<unknown, SocketError> = new Map([
@@ -49,13 +49,13 @@ const errorByCode: ReadonlyMap<unknown, SocketError> = new Map([
   ['HPE_INVALID_URL', { status: 400, field: 'url', reason: 'has characters that must be escaped as %XX' }]
 ])
 
-/** Answers a request that node:http refuses because it is malformed, too large or too slow. */
+/** Responds to a request that node:http rejects because it is malformed, too large or too slow. */
 export function answerSocketError(
   error: Error & { readonly code?: unknown },
   socket: Socket,
   shared: HttpShared
 ): void {
-  // Input after a request with `Connection: close` is discarded. The answer to that request closes the connection.
+  // Input after a request with `Connection: close` is discarded. The response to that request closes the connection.
   if (error.code === 'HPE_CLOSED_CONNECTION') return
   const known = errorByCode.get(error.code) ?? {
     status: 400,
@@ -63,7 +63,7 @@ export function answerSocketError(
     reason: `is not HTTP: ${error.message}`
   }
   const connection = shared.connections.of(socket)
-  // Already handled: node:http also reports a timeout for a malformed request whose answer has to wait.
+  // Already handled: node:http also reports a timeout for a malformed request whose response has to wait.
   if (connection?.closing === true) return
   if (known === tooSlow && connection !== undefined && hasEarlierUnanswered(connection))
     restartTimeout(connection, shared)
@@ -72,8 +72,8 @@ export function answerSocketError(
 
 /**
  * Writes an error without node:http and ends the connection; input is still read and discarded for a moment. The
- * request was not executed, so the error's `outcome` is `unchanged`. All earlier requests are answered first. If the
- * error is in the body of a request that was already answered, the connection ends without a second answer.
+ * request was not executed, so the error's `outcome` is `unchanged`. All earlier requests get their responses first. If
+ * the error is in the body of a request that already has a response, the connection ends without a second one.
  */
 export function endWithError(socket: Socket, { status, field, reason }: SocketError, shared: HttpShared): void {
   const connection = shared.connections.of(socket)
@@ -126,7 +126,7 @@ const lastAnswer = (status: number, json: string, moreLines = ''): string =>
   `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json\r\n` +
   `Content-Length: ${Buffer.byteLength(json)}\r\nCache-Control: no-store\r\n${moreLines}Connection: close\r\n\r\n${json}`
 
-/** The last answer on an anonymous connection that has to make room. */
+/** The final response on an anonymous connection that is evicted. */
 export const EVICTED = lastAnswer(429, errorText(NO_CONNECTIONS_LEFT), 'Retry-After: 1\r\n')
 
 /**
@@ -142,9 +142,9 @@ export function plainRefusal(bytes: Buffer, other: OtherProtocol | undefined): s
 }
 
 /**
- * Gives a request that has timed out a new timeout, which starts when all earlier requests are answered. The client
- * might not be to blame, because the server may have paused reading while the earlier requests were waiting. This
- * function needs its own timer, because node:http reports each request's timeout only once.
+ * Gives a request that has timed out a new timeout, which starts when all earlier requests have their responses. The
+ * client might not be to blame, because the server may have paused reading while the earlier requests were waiting.
+ * This function needs its own timer, because node:http reports each request's timeout only once.
  */
 function restartTimeout(connection: Connection, shared: HttpShared): void {
   const { socket, requestCount, newestRequest } = connection
@@ -160,7 +160,7 @@ function restartTimeout(connection: Connection, shared: HttpShared): void {
   })
 }
 
-/** Calls `step` when all requests before the faulty one are answered. */
+/** Calls `step` when all requests before the faulty one have their responses. */
 function afterEarlierAnswers(connection: Connection, step: () => void): void {
   if (!hasEarlierUnanswered(connection)) return step()
   connection.afterAnswer = () => {

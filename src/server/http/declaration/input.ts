@@ -31,7 +31,7 @@ export class FieldReader<Given extends Fields> {
   readonly #fields: Given
   readonly #inPath: string | undefined
   readonly #inForm: FormFields
-  /** The fields that are lists may come many times in a form. This is how often. */
+  /** For each list field, how many times it may occur in a form. */
   readonly #countsMax = new Map<string, number>()
 
   /** @param inPath the name of the field that the route has in its path */
@@ -45,7 +45,7 @@ export class FieldReader<Given extends Fields> {
     }
   }
 
-  /** Reads a query or a form. Calls `use` unless it refuses the request. */
+  /** Reads a query or a form. Calls `use` unless it rejects the request. */
   fromForm(exchange: Exchange, form: Buffer, use: (input: Input<Given>) => void): void {
     const given = this.#parseForm(form)
     if (given instanceof Refusal) return exchange.fail(given.detail)
@@ -69,7 +69,7 @@ export class FieldReader<Given extends Fields> {
   /**
    * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body
    * would be dangerous: `member` defaults to this node, so a leave request that names another member in its body would
-   * make this node leave instead. The audit log gets the fields, even if they are refused.
+   * make this node leave instead. The audit log gets the fields, even if they are rejected.
    */
   fromQueryAndBody(exchange: Exchange, use: (input: Input<Given>) => void): void {
     const inQuery = parseQuery(exchange.query, this.#inForm)
@@ -131,8 +131,8 @@ function actionOf(schema: object, type: string): { readonly requirement?: number
 }
 
 /**
- * A form has only bytes. This gives a field the type that its schema asks for, if it is written as one. Anything else
- * is left for the schema to refuse. In JSON, a number may also be a string of digits.
+ * A form has only bytes. This gives a field the type that its schema expects, if it is written as one. Anything else is
+ * left for the schema to reject. In JSON, a number may also be a string of digits.
  */
 function typed(given: unknown, schema: Schema): unknown {
   if (Array.isArray(given)) return 'item' in schema ? given.map((each) => typed(each, schema.item as Schema)) : given

@@ -124,7 +124,7 @@ const withReferences = (paths: Paths, schemas: Record<string, JsonSchema>): Path
     return { $ref: `#/components/schemas/${value.title}` }
   }) as Paths
 
-/** `test/server/http/openapi.test.ts` holds the document against the answers of a real node. */
+/** Builds the OpenAPI document. `test/server/http/openapi.test.ts` validates a real node's responses against it. */
 export function openApiDocument(routes: readonly Route[]): object {
   const paths: Paths = {}
   for (const [path, byMethod] of byPathAndMethod(routes)) {

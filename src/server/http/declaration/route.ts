@@ -10,20 +10,20 @@ import { badRequest } from '../request/refusal.js'
 import { FieldReader, type Input } from './input.js'
 import { type Fields, type Schema, errorSchema, object } from './schemas.js'
 
-/** One of a route's answers, for the document. */
+/** One of a route's responses, for the OpenAPI document. */
 export interface AnswerShape {
   readonly description: string
   readonly headers?: Fields
   /** The forms of the body, by media type. */
   readonly content?: Fields
-  /** The same for streams. The schema is that of each line or event. */
+  /** Like `content`, for streams. The schema is that of each line or event. */
   readonly items?: Fields
 }
 
 /** A method and a path. */
 export type Endpoint = `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
 
-/** What a route says about itself. */
+/** A route's metadata and schemas. */
 interface Declaration<Given extends Fields> {
   /** The name of the operation in generated clients. */
   readonly id: string
@@ -31,11 +31,14 @@ interface Declaration<Given extends Fields> {
   readonly need: Need
   readonly summary: string
   readonly description?: string
-  /** Those of the query, and the one that the path has in braces. Without any, the query is ignored. */
+  /** The query parameters, and the path parameter in braces. If there are none, the query is ignored. */
   readonly fields?: Given
-  /** For the document. The handler reads them. */
+  /** Request headers, only for the OpenAPI document. The handler reads them itself. */
   readonly headers?: Fields
-  /** By status. A bare schema stands for JSON that the summary describes. Any route may also answer with an error. */
+  /**
+   * The responses by status. A bare schema stands for JSON that the summary describes. Any route may also respond with
+   * an error.
+   */
   readonly answers: Readonly<Record<number, AnswerShape | Schema>>
   /** A `GET` is also a `HEAD`, unless this is false. */
   readonly hasHead?: false
@@ -44,8 +47,9 @@ interface Declaration<Given extends Fields> {
 export type Serve = (exchange: Exchange) => void
 
 /**
- * What the router and the document get. Most routes are made by `route` or `changeRoute`. One that is written out reads
- * its request itself, as the frequent ones do, and its `fields` and `body` serve only the document.
+ * A route as the router and the OpenAPI generator use it. Most routes are made by `route` or `changeRoute`. A
+ * hand-written route reads its request itself, as the frequent ones do, and its `fields` and `body` serve only the
+ * document.
  */
 export interface Route extends Declaration<Fields> {
   readonly body?: { readonly description?: string; readonly content: Fields }
@@ -54,7 +58,7 @@ export interface Route extends Declaration<Fields> {
 
 /**
  * A route whose handler gets its `fields`, and its `json` body if it has one, once they have passed their schemas.
- * Unknown fields are refused, and so is a body in a `DELETE`.
+ * Unknown fields are rejected, and so is a body in a `DELETE`.
  */
 export function route<Given extends Fields, Json extends Fields>({
   json,
@@ -114,8 +118,8 @@ export function formRoute<Given extends Fields>({
 }
 
 /**
- * A change by an administrator. Its fields may also be in the body, and go into the audit log. The handler runs after
- * the earlier requests of its connection.
+ * A route for an administrative change. Its fields may also be in the body, and go into the audit log. The handler runs
+ * after the earlier requests of its connection.
  */
 export function changeRoute<Given extends Fields>({
   handle,
@@ -138,7 +142,7 @@ export function changeRoute<Given extends Fields>({
   }
 }
 
-/** Refuses a body, because `curl -X DELETE … -d db=1` would otherwise delete in database 0. */
+/** Rejects a body, because `curl -X DELETE … -d db=1` would otherwise delete in database 0. */
 export const withoutBody =
   (deleting: Serve): Serve =>
   (exchange) => {
@@ -162,7 +166,7 @@ export const jsonAnswer = (description: string, schema: Schema): AnswerShape => 
 
 export const errorAnswer = (description: string): AnswerShape => jsonAnswer(description, errorSchema)
 
-/** The answers to a change that the coordinator decides. */
+/** The responses to a change that the coordinator decides. */
 export const changeAnswers = (done: Fields): Route['answers'] => ({
   200: jsonAnswer('The change is decided.', object(done)),
   404: errorAnswer('There is no such member.'),
@@ -170,7 +174,7 @@ export const changeAnswers = (done: Fields): Route['answers'] => ({
 })
 
 /**
- * Returns the callback that answers a request for a change. It sends `done` as JSON if the change is in effect, and
+ * Returns the callback that responds to a request for a change. It sends `done` as JSON if the change is in effect, and
  * otherwise the error.
  */
 export function answerChange(exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {

@@ -1,6 +1,6 @@
 /**
- * Short ways to write valibot schemas, for the fields of requests and for answers. Each takes a description and an
- * example for the OpenAPI document. The message of a schema is the reason that follows the field's name in an error.
+ * Shorthands for valibot schemas, for the fields of requests and for responses. Each takes a description and an example
+ * for the OpenAPI document. The message of a schema is the reason that follows the field's name in an error.
  */
 import * as v from 'valibot'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
@@ -14,14 +14,14 @@ export type Schema = v.GenericSchema
 /** Schemas by the name of their field. */
 export type Fields = Readonly<Record<string, Schema>>
 
-/** @param example left out if only an earlier answer can give a valid value */
+/** @param example left out if only an earlier response can give a valid value */
 export function described<Given extends Schema>(schema: Given, description?: string, example?: unknown): Given {
   if (description === undefined && example === undefined) return schema
   const examples = example === undefined ? undefined : [example]
   return v.pipe(schema as Schema, v.metadata({ description, examples })) as Schema as Given
 }
 
-/** Lets a schema refuse with "must be `expected`, found …" or "is absent; it must be `expected`". */
+/** Lets a schema reject with "must be `expected`, found …" or "is absent; it must be `expected`". */
 export const expecting = <Given extends Schema>(schema: Given, expected: string): Given =>
   v.message(schema, ({ input }) => mustBe(expected, input))
 
@@ -39,7 +39,7 @@ export const whole = describable(expecting(v.pipe(v.number(), v.integer(), v.min
 export const flag = describable(expecting(v.boolean(), 'true, false, 1 or 0'))
 /** A field of a query or a form that need not be UTF-8. The document calls it a string. */
 export const bytes = describable(expecting(v.custom<Buffer>(Buffer.isBuffer), 'a string'))
-/** A body that is not text. Without a schema, generated clients give the whole answer the type "unknown". */
+/** A body that is not text. Without a schema, generated clients give the whole response the type "unknown". */
 export const binary = describable(v.pipe(v.string(), v.metadata({ contentMediaType: 'application/octet-stream' })))
 
 /** A text whose error says what is missing, such as "the name of a node". */
@@ -52,7 +52,9 @@ export const wholeBetween = (
   expected = `a whole number from ${least} to ${most}`
 ): v.GenericSchema<number> => expecting(v.pipe(v.number(), v.integer(), v.minValue(least), v.maxValue(most)), expected)
 
-/** A positive number of seconds, which may have a fraction. The handler gets whole ms: at least 1, at most `msMax`. */
+/**
+ * A positive number of seconds, which may have a fraction. The handler gets integer ms: at least 1, at most `msMax`.
+ */
 export function seconds(msMax: number, description?: string, example?: number): v.GenericSchema<number> {
   const secondsMax = Math.floor(msMax / 1000)
   const schema = v.pipe(v.number(), v.gtValue(0), v.maxValue(secondsMax), v.transform(secondsToMs))

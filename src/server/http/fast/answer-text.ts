@@ -2,7 +2,7 @@ import { STATUS_CODES } from 'node:http'
 import { headerLines, flatten } from '../answer/reply.js'
 import type { Answer } from '../base-exchange.js'
 
-/** Writes the status lines and headers of answers, byte for byte as node:http does. */
+/** Writes the status lines and headers of responses, byte for byte as node:http does. */
 export class HeadWriter {
   readonly #keepAlive: string
   /**

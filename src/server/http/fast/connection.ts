@@ -42,20 +42,20 @@ export interface FastConnections {
 
 /**
  * A connection whose requests so far were all simple ones (`head.ts`), which are parsed here. When any other request
- * arrives, the earlier requests are answered first, and then the connection is handed over to node:http.
+ * arrives, the earlier requests get their responses first, and then the connection is handed over to node:http.
  */
 export class FastConnection {
   readonly record: Connection
   readonly #socket: Socket
   readonly #incoming: Incoming
   readonly #front: FastConnections
-  /** Requests whose answers are not sent yet, in order of arrival. */
+  /** Requests whose responses are not sent yet, in order of arrival. */
   readonly #exchanges: FastExchange[] = []
   /** Input that is not processed yet: an unfinished request or, if `#paused`, any number of requests. */
   #unread: Buffer | undefined
   /** Set while `#unread` is the beginning of a large request that is being collected. */
   #large: LargeRequest | undefined
-  /** Reading is paused until answers are sent, or until the next time slice. */
+  /** Reading is paused until responses are sent, or until the next time slice. */
   #paused = false
   /**
    * Whether the current request was incomplete at the last read. If it is still incomplete at the next read, the client
@@ -64,18 +64,18 @@ export class FastConnection {
   #wasUnfinished = false
   /** Whether more input follows the request that is being handled. */
   #isFollowed = false
-  /** The work since then is not counted in the time slice yet. */
+  /** The start of the work that is not yet charged to the time slice. */
   #sinceMs = 0
   #corked = false
   /**
-   * The connection is closed after the answers in progress, because the client has asked for that or may not keep it.
+   * The connection is closed after the responses in progress, because the client has requested that or may not keep it.
    */
   #isCloseRequested = false
   /** The client has closed its sending side, and may still read. */
   #isHalfClosed = false
   /** The port's other protocol, until it is certain that the connection speaks HTTP. */
   #other: OtherProtocol | undefined
-  /** When its first bytes came, if they do not tell yet which protocol it is. */
+  /** When the connection's first bytes arrived, if they do not identify the protocol yet. */
   #undecidedSinceMs = Infinity
 
   constructor(record: Connection, front: FastConnections) {
@@ -88,12 +88,12 @@ export class FastConnection {
     this.#socket.on('end', this.#onEnd).on('drain', this.#onDrain).on('close', this.#onClose)
   }
 
-  /** Whether a client can still get answers. */
+  /** Whether a client can still get responses. */
   get open(): boolean {
     return this.#socket.writable
   }
 
-  /** Whether no request or answer is in progress. */
+  /** Whether no request or response is in progress. */
   get #isIdle(): boolean {
     return this.#exchanges.length === 0 && this.#unread === undefined && this.#socket.writableLength === 0
   }
@@ -119,7 +119,7 @@ export class FastConnection {
     }
   }
 
-  /** Sends all answers up to the first unanswered request. */
+  /** Sends all responses up to the first pending request. */
   sendAnswered(): void {
     const exchanges = this.#exchanges
     while (exchanges[0]?.answer !== undefined) {
@@ -146,7 +146,7 @@ export class FastConnection {
   readonly #onSlice = (): void => {
     if (!this.#paused || this.#socket.destroyed) return
     this.#resume()
-    // Emits what `#pause` has given back at once, within this slice.
+    // Emits the input that `#pause` returned to the socket, at once and within this slice.
     if (this.#socket.readableLength > 0 && !this.#socket.isPaused()) this.#socket.read()
   }
 
@@ -270,7 +270,7 @@ export class FastConnection {
       else if (exchange.reserveBodyBytes(body.length))
         this.#set(exchange, query, headReader.header('content-type'), body)
     })
-    if (exchange.isLast) this.#isCloseRequested = true // a later request would get no answer
+    if (exchange.isLast) this.#isCloseRequested = true // a later request would get no response
   }
 
   #set(exchange: FastExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
@@ -301,7 +301,7 @@ export class FastConnection {
   }
 
   /**
-   * Ends the connection after the client has closed its sending side and all answers are sent. An incomplete last
+   * Ends the connection after the client has closed its sending side and all responses are sent. An incomplete last
    * request gets an error.
    */
   #endOwnSide(): void {
@@ -309,7 +309,7 @@ export class FastConnection {
     else endWithError(this.#socket, cutShort, this.#front.shared)
   }
 
-  /** Hands the connection over to node:http once all requests before `unread` are answered. */
+  /** Hands the connection over to node:http once all requests before `unread` have their responses. */
   #handOver(unread: Buffer): void {
     if (this.#exchanges.length > 0) return this.#pause(unread)
     if (this.#isHalfClosed) return endWithError(this.#socket, cutShort, this.#front.shared)
@@ -321,7 +321,7 @@ export class FastConnection {
     const { body, large } = answer
     const socket = this.#socket
     const more = this.#exchanges.length > 0 || this.#isFollowed || this.#unread !== undefined
-    // Only the last pending answer may close the connection. Otherwise later answers would be lost.
+    // Only the last pending response may close the connection. Otherwise later responses would be lost.
     const closing = isLast || (this.#front.shared.stopping && !more && socket.readableLength === 0)
     const text = this.#front.headWriter.write(answer, closing, this.record.activeAtMs)
     if ((more || large !== undefined) && !this.#corked) this.#cork()

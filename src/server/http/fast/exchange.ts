@@ -3,17 +3,17 @@ import type { Connection } from '../connection/connections.js'
 import type { HttpShared } from '../shared.js'
 import type { HeadReader, HeaderName } from './head.js'
 
-/** Sends answers in the order of their requests. */
+/** Sends responses in the order of their requests. */
 interface AnswerQueue {
   readonly record: Connection
   sendAnswered(): void
 }
 
-/** A request that was read without node:http, and its answer. */
+/** A request that was read without node:http, and its response. */
 export class FastExchange extends BaseExchange {
-  /** Whether the connection is closed after this answer. */
+  /** Whether the connection is closed after this response. */
   isLast: boolean
-  /** The answer, once it is known. The queue sends it after the answers to earlier requests. */
+  /** The response, once it is known. The queue sends it after the responses to earlier requests. */
   answer: Answer | undefined
   override readonly hasTerms: boolean
   readonly #queue: AnswerQueue
@@ -35,12 +35,12 @@ export class FastExchange extends BaseExchange {
     return this.#query.length === 0 ? this.path : `${this.path}?${this.#query.toString('latin1')}`
   }
 
-  /** Works only until the next request is read. */
+  /** Valid only until the next request is parsed, because the parser is reused. */
   override header(name: HeaderName): string | undefined {
     return this.#head.header(name)
   }
 
-  /** Works only until the next request is read. */
+  /** Valid only until the next request is parsed, because the parser is reused. */
   override get isForwarded(): boolean {
     return this.#head.isForwarded
   }

@@ -10,18 +10,18 @@ import { HeadWriter } from './answer-text.js'
 import { HeadReader } from './head.js'
 
 /**
- * How long a client has to read its pending small answers, as a multiple of the timeout for one large answer. Up to 128
- * small answers can be pending, with 2 MiB in total, whereas a large answer has at most 1 MiB.
+ * How long a client has to read its pending small responses, as a multiple of the timeout for one large response. Up to
+ * 128 small responses can be pending, with 2 MiB in total, whereas a large response has at most 1 MiB.
  */
 const SMALL_ANSWERS_TIMEOUT_FACTOR = 2
 /**
- * Requests that are being collected may take this share of the memory for bodies, in addition. None are on a node whose
- * bodies take turns.
+ * `LargeRequest`s may use this share of the body budget, on top of that budget. They are disabled on a node that queues
+ * bodies.
  */
 const LARGE_REQUESTS_SHARE = 1 / 8
 
 /**
- * Answers simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every
+ * Serves simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every
  * connection starts here. At the first request of another kind, the connection is handed over to node:http, and stays
  * there.
  */

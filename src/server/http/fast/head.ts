@@ -40,7 +40,7 @@ function fastRoute(start: string, path: string): FastRoute {
   }
 }
 
-/** The most frequent ones come first. */
+/** The routes of the fast path, the most frequent first. */
 const ROUTES = [
   fastRoute('GET /get?', '/get'),
   fastRoute('POST /set', '/set'),
@@ -78,7 +78,7 @@ const meanings = {
   'content-length': 'length',
   'content-encoding': 'unsupported',
   'content-range': 'unsupported',
-  // Requests from browsers are left to node:http: they are rare, and their answers need extra headers (CORS).
+  // Requests from browsers are left to node:http: they are rare, and their responses need extra headers (CORS).
   origin: 'unsupported',
   'access-control-request-headers': 'unsupported',
   'access-control-request-method': 'unsupported',
@@ -124,13 +124,13 @@ export type HeaderName = keyof typeof meanings
 
 /** The headers that a plain get or set cannot honour. */
 export const TERM_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'term')
-/** The headers by which a proxy shows itself. */
+/** The headers that indicate a proxied request. */
 export const PROXY_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'proxy')
 
 interface KnownHeader {
   readonly name: Buffer
   readonly meaning: (typeof meanings)[HeaderName]
-  /** Its index in the arrays of `HeadReader`. */
+  /** The header's index in the arrays of `HeadReader`. */
   readonly index: number
 }
 
@@ -166,7 +166,7 @@ export class HeadReader {
   route = ROUTES[0] as FastRoute
   /** Whether the request has one of `TERM_HEADERS`. */
   hasTerms = false
-  /** Whether it has one of `PROXY_HEADERS`. */
+  /** Whether the request has one of `PROXY_HEADERS`. */
   isForwarded = false
   /** The key in the path, still escaped. Empty if there is none. */
   keyStart = 0
@@ -177,9 +177,9 @@ export class HeadReader {
   /** The body. The next request begins at its end. */
   bodyStart = 0
   bodyEnd = 0
-  /** Whether the client wants the connection closed after this answer. */
+  /** Whether the client wants the connection closed after this response. */
   isLast = false
-  /** Whether the request is HTTP/1.0. If so, the connection is closed unless the client asks to keep it. */
+  /** Whether the request is HTTP/1.0. If so, the connection is closed unless the client requests keep-alive. */
   #isHttp10 = false
   #connection: ConnectionOption | undefined
   #bodySizeBytes = -1
@@ -229,8 +229,8 @@ export class HeadReader {
     if (headers !== 'plain') return headers
     if ((!this.#has(HOST) && !this.#isHttp10) || this.bodyStart - start >= this.#sizeBytesMax) return 'unsupported'
     if (this.route.hasBody ? this.#bodySizeBytes < 0 : this.#bodySizeBytes > 0) return 'unsupported'
-    // Probably a browser, whose answer needs extra headers. The fetch of Node.js also sends `Accept-Language`, but with
-    // `Sec-Fetch-Mode`.
+    // Probably a browser, whose response needs extra headers. The fetch of Node.js also sends `Accept-Language`, but
+    // with `Sec-Fetch-Mode`.
     if (this.#has(LANGUAGE) && !this.#has(MODE)) return 'unsupported'
     this.isLast = this.#isHttp10 ? this.#connection !== 'keep' : this.#connection === 'close'
     this.bodyEnd = this.route.hasBody ? this.bodyStart + this.#bodySizeBytes : this.bodyStart

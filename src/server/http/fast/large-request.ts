@@ -3,7 +3,7 @@ import type { Semaphore } from '../../../base/index.js'
 /** Larger requests are left to node:http. Every route that is parsed here allows a body of this size. */
 const REQUEST_BYTES_MAX = 256 * 1024
 /**
- * A request that takes longer than this many ms to arrive is left to node:http, which can refuse it by its head, and
+ * A request that takes longer than this many ms to arrive is left to node:http, which can reject it by its head, and
  * has timeouts.
  */
 const ARRIVAL_MS_MAX = 50
@@ -20,7 +20,7 @@ export class LargeRequest {
     return sizeBytes <= REQUEST_BYTES_MAX && budget.fits(sizeBytes)
   }
 
-  /** `end` must follow. @param onSlow is called if it does not in time */
+  /** The caller must call `end`. @param onSlow called if `end` is not called in time */
   constructor(budget: Semaphore, sizeBytes: number, onSlow: () => void) {
     this.#budget = budget
     budget.take(sizeBytes)

@@ -5,24 +5,24 @@ import type { NodeApi } from '../../../ports/index.js'
 import type { AnsweredRequest, ArrivingRequest, Middleware } from './hooks.js'
 
 /**
- * What a client needs before a route is run. Which keys it may read and write is checked later, by the API that the
- * route is given. A route that writes and may give an audit line needs only `read` here, or a reader would be refused
- * before the route has named the act.
+ * The permission that a client needs before a route is run. Which keys it may read and write is checked later, by the
+ * API that the route is given. A route that writes and may give an audit line needs only `read` here, or a reader would
+ * be rejected before the route has named the action.
  */
 export type Need = 'nothing' | 'read' | 'write' | 'admin'
 
 const BEARER = /^bearer +/i
 
 /**
- * Finds out who has sent a request, refuses it if that is not enough for its route or its client is over a limit, and
- * logs administrative acts.
+ * Authenticates a request, rejects it if the client lacks the route's permission or exceeds a limit, and audits
+ * administrative actions.
  */
 export class AccessControl implements Middleware {
   readonly #gate: Gate
   readonly #api: NodeApi
   readonly #needOf: (method: string, path: string) => Need
   readonly #apis = new WeakMap<Client, WeakMap<Principal, NodeApi>>()
-  /** Most requests have the principal of the one before. */
+  /** Caches the last guarded API, because consecutive requests usually have the same principal. */
   #last: { readonly principal: Principal; readonly client: Client; readonly api: NodeApi } | undefined
 
   constructor(gate: Gate, api: NodeApi, needOf: (method: string, path: string) => Need) {

@@ -3,10 +3,13 @@ import type { Logger } from '../../../base/index.js'
 import { quote } from '../request/refusal.js'
 import type { AnsweredRequest, Middleware } from './hooks.js'
 
-/** The statuses of requests that no limit of their client bounds. */
+/** The statuses of rejected requests, whose number no client rate limit bounds. */
 const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429])
 
-/** Logs a line for each request, without its key and value. Those that no rate limits are summed up. */
+/**
+ * Logs a line for each request, without its key and value. Lines for rejections, which no rate limit bounds, are
+ * aggregated.
+ */
 export class AccessLog implements Middleware {
   readonly #log: Logger
   readonly #quiet: QuietLog

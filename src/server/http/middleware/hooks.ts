@@ -8,13 +8,13 @@ import type { Header } from '../answer/reply.js'
 export interface RequestInfo {
   /** Empty if the request was malformed. */
   readonly method: string
-  /** Has no keys: it lacks the query, and has `{key}` in place of a key. */
+  /** The route's path, which reveals no keys: it lacks the query, and has `{key}` in place of a key. */
   readonly path: string
   /** Undefined if the client has disconnected. */
   readonly clientAddress: string | undefined
   /** `ANONYMOUS` until the request is admitted. */
   readonly principal: Principal
-  /** What an administrative request asks for, in words for the audit log. Undefined for all other requests. */
+  /** Describes the administrative action for the audit log. Undefined for all other requests. */
   act: string | undefined
 }
 
@@ -24,9 +24,9 @@ export interface ArrivingRequest extends RequestInfo {
   /** Whether a proxy has passed the request on, as far as its headers say. */
   readonly isForwarded: boolean
   principal: Principal
-  /** The node as `principal` may use it. */
+  /** The node's API, restricted to the permissions of `principal`. */
   api: NodeApi
-  /** Whose limits the request counts against, from `countAgainstLimits` on. */
+  /** The client whose limits the request counts against, from `countAgainstLimits` on. */
   readonly client: Client
   /**
    * Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that
@@ -39,25 +39,28 @@ export interface ArrivingRequest extends RequestInfo {
    */
   header(name: HeaderName): string | undefined
   /**
-   * Adds headers to the answer, even if it is an error. The list is flat:
+   * Adds headers to the response, even if it is an error. The list is flat:
    * `addHeaders('Vary', 'Origin', 'Retry-After', 1)`.
    */
   addHeaders(...headers: Header[]): void
 }
 
-/** A request whose answer is decided. */
+/** A request whose response is decided. */
 export interface AnsweredRequest extends RequestInfo {
-  /** Whose limits it has counted against: the anonymous client for an outsider, and for a route that needs no token. */
+  /**
+   * The client that the request was charged to. It is the anonymous client if the request was unauthenticated, or its
+   * route needs no token.
+   */
   readonly client: Client
-  /** 499 if the client disconnected before the answer. */
+  /** 499 if the client disconnected before the response. */
   readonly status: number
-  /** `done`, the code of the error, or `abandoned` if the request got no answer from a route. */
+  /** `done`, the code of the error, or `abandoned` if the request got no response from a route. */
   readonly outcome: string
   /** Bytes of the request's body, as far as it was read. */
   readonly bodyBytes: number
-  /** Bytes of the answer's body. */
+  /** Bytes of the response's body. */
   readonly answerBytes: number
-  /** Milliseconds from the request to its answer. */
+  /** Milliseconds from the request to its response. */
   readonly durationMs: number
 }
 
@@ -67,11 +70,13 @@ export interface AnsweredRequest extends RequestInfo {
  */
 export interface Middleware {
   /**
-   * Called before any work is done for a request. Returns the error if the request is refused, otherwise undefined.
-   * `onRequest` of later middleware is not called for a refused request.
+   * Called before any work is done for a request. Returns the error if the request is rejected, otherwise undefined.
+   * `onRequest` of later middleware is not called for a rejected request.
    */
   onRequest?(request: ArrivingRequest): KvErrorDetail | undefined
-  /** Called exactly once for each request when its answer is decided, even if the request was refused or malformed. */
+  /**
+   * Called exactly once for each request when its response is decided, even if the request was rejected or malformed.
+   */
   onAnswer?(request: AnsweredRequest): void
 }
 
@@ -85,7 +90,7 @@ export class MiddlewareChain {
     this.#onAnswer = middleware.filter((each): each is Required<Middleware> => each.onAnswer !== undefined)
   }
 
-  /** Why the request is refused, or undefined if it is accepted. */
+  /** Why the request is rejected, or undefined if it is accepted. */
   refusal(request: ArrivingRequest): KvErrorDetail | undefined {
     for (const each of this.#onRequest) {
       const detail = each.onRequest(request)

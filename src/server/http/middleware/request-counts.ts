@@ -3,7 +3,7 @@ import type { AnsweredRequest, Middleware } from './hooks.js'
 
 const none = (): RouteCounts => ({ '2xx': 0, '4xx': 0, '5xx': 0, answerBytes: 0, totalMs: 0 })
 
-/** Counts the answers of each route by the class of their status, for `/status` and `/metrics`. */
+/** Counts the responses of each route by the class of their status, for `/status` and `/metrics`. */
 export class RequestCounts implements Middleware {
   readonly #byPath: ReadonlyMap<string, RouteCounts>
   /** Malformed requests and unknown paths, counted together: a client could invent any number of paths. */
@@ -22,7 +22,7 @@ export class RequestCounts implements Middleware {
     counts.totalMs += durationMs
   }
 
-  /** Counts an error inside an answer of status 200, by the status that it would have had alone. */
+  /** Counts an error inside a response of status 200, by the status that it would have had alone. */
   countInnerError(path: string, status: number): void {
     const counts = this.#byPath.get(path) ?? this.#others
     counts[status < 500 ? '4xx' : '5xx']++

@@ -7,7 +7,7 @@ import type { ArrivingRequest, Middleware } from './hooks.js'
 
 /** Names of the response headers that an allowed page's script may read. */
 const READABLE_HEADERS = 'ETag, Retry-After, X-Max-Age-Ms, X-Expires-At, Server-Timing'
-/** How long a browser may cache the answer to a preflight request (`OPTIONS`), in seconds. */
+/** How long a browser may cache the response to a preflight request (`OPTIONS`), in seconds. */
 const PREFLIGHT_SECONDS = 7200
 
 /**
@@ -45,7 +45,7 @@ export class WebPages implements Middleware {
   }
 
   /**
-   * Adds the headers that let an allowed page's script read the answer. For a preflight request, they also list what
+   * Adds the headers that let an allowed page's script read the response. For a preflight request, they also list what
    * the script may send.
    */
   #addCorsHeaders(request: ArrivingRequest, origin: string): void {
@@ -86,7 +86,7 @@ export class WebPages implements Middleware {
     if (isLinkToPage(request, origin)) return undefined
     // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked above even
     // if `Referer` is allowed, because an allowed page could link to an attacker's host name that resolves to this
-    // node. The browser would treat the answer as part of the attacker's site, and let that site's pages read it.
+    // node. The browser would treat the response as part of the attacker's site, and let that site's pages read it.
     const referer = originOf(request.header('referer'))
     if (isFromOwnPage(request, host, origin) || (origin === undefined && this.#isAllowed(referer))) return undefined
     const from = origin ?? referer ?? 'null' // browsers send the text `null` for a page that hides its origin
@@ -125,7 +125,7 @@ function isFromBrowser(request: ArrivingRequest): boolean {
 }
 
 /**
- * Whether a link has led to the node's own page. That is the same file for everyone, and the linking site can neither
+ * Whether a link has led to the node's web UI. That is the same file for everyone, and the linking site can neither
  * read nor frame it.
  */
 const isLinkToPage = (request: ArrivingRequest, origin: string | undefined): boolean =>
@@ -148,7 +148,7 @@ function originOf(url: string | undefined): string | undefined {
 /**
  * Whether the request comes from a page with the same origin as this node, or directly from the user, for example from
  * the address bar. A request with neither `Sec-Fetch-Site` nor `Origin` also counts as such, because pages of other
- * sites cannot read its answer.
+ * sites cannot read its response.
  */
 function isFromOwnPage(request: ArrivingRequest, host: string, origin: string | undefined): boolean {
   const site = request.header('sec-fetch-site')

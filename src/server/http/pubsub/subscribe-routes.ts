@@ -18,7 +18,7 @@ const TOPIC_COUNT_MAX = 1000
 /** About 3 MiB: the most names of the greatest length, with every byte escaped. */
 const FORM_BYTES_MAX = TOPIC_COUNT_MAX * ('&channel='.length + 3 * TOPIC_NAME_BYTES_MAX)
 const TOPIC_COUNT = `a subscription has 1 to ${TOPIC_COUNT_MAX} channels and patterns`
-/** About what the objects of a waiting message take. */
+/** The approximate memory overhead of a queued message. */
 const WAITING_OVERHEAD_BYTES = 128
 
 const names = (description: string, example: string): v.GenericSchema<Buffer[] | undefined> =>
@@ -94,7 +94,7 @@ function begin(exchange: Exchange, { channel: channels = [], pattern: patterns =
 /** A publication is encoded once, however many subscribers it has. */
 const pieces = new WeakMap<Publication, Piece>()
 
-/** The event from its field `channel` on. What precedes that depends on the subscription. */
+/** Encodes the event from its field `channel` on. What precedes that depends on the subscription. */
 function pieceOf(publication: Publication): Piece {
   const known = pieces.get(publication)
   if (known !== undefined) return known
@@ -119,9 +119,9 @@ interface WaitingMessage {
 /** One subscription, from its request to its end. */
 class MessageStream implements Subscriber, StreamOwner {
   readonly #exchange: Exchange
-  /** Undefined until the subscription is confirmed. Until then, an error is an ordinary answer. */
+  /** Undefined until the subscription is confirmed. Until then, an error is an ordinary response. */
   #stream: AnswerStream | undefined
-  /** The messages that came before the confirmation, or while the stream was full. They count as unread answers. */
+  /** The messages that came before the confirmation, or while the stream was full. They count as unread responses. */
   readonly #waiting = new Set<WaitingMessage>()
   #waitingBytes = 0
   /** Whether a `gap` waits for capacity. It overtakes waiting messages, so that a backlog cannot delay it. */

@@ -7,10 +7,10 @@ import type { Waiter } from '../../../base/index.js'
  */
 const SMALL_BYTES = 64 * 1024
 /**
- * A body waits, paused, until it gets a place among the bodies being read. It keeps that place until its request is
- * answered, but for at most this many ms. Without this limit, other bodies could be held up by a slow client, or by a
- * write that waits because its partition has no master. A body that has lost its place is still read, and still counts
- * towards the server's memory limit for all bodies, but no longer towards this queue's size limit.
+ * A body waits, paused, until it gets a permit to be read. It keeps the permit until its request has a response, but
+ * for at most this many ms. Otherwise a slow client, or a write whose partition has no master, could block other
+ * bodies. A body that has lost its permit is still read and still counts towards the server's memory limit for bodies,
+ * but no longer towards this queue's size limit.
  */
 const PLACE_MS_MAX = 2000
 /**
@@ -18,9 +18,9 @@ const PLACE_MS_MAX = 2000
  * no other request.
  */
 export const PROGRESS_BYTES_MIN = 16 * 1024
-/** An incomplete body loses its place early if no more than `PROGRESS_BYTES_MIN` bytes arrive in this many ms. */
+/** An incomplete body loses its permit early if no more than `PROGRESS_BYTES_MIN` bytes arrive in this many ms. */
 const PROGRESS_MS = 250
-/** A body waits for at most this many ms. Its request is then refused. */
+/** A body waits for at most this many ms. Its request is then rejected. */
 const WAIT_MS_MAX = 5000
 
 /** The part of a request that the queue controls. */
@@ -58,17 +58,17 @@ interface Entry extends Waiter {
 
 /**
  * Makes large request bodies take turns on a node with little memory. If all were read at once, the server's memory
- * limit for all bodies would be reached while each was only half read, and nearly all would be refused. A body that
+ * limit for all bodies would be reached while each was only half read, and nearly all would be rejected. A body that
  * waits is not read, so TCP slows its client down.
  */
 export class BodyQueue {
   readonly #sizeBytesMax: number
   readonly #after: After
-  /** Holds the announced sizes of the bodies that have a place. */
+  /** Holds the announced sizes of the bodies that have a permit. */
   readonly #places = new Semaphore((held, sizeBytes) => held === 0 || held + sizeBytes <= this.#sizeBytesMax)
 
   /**
-   * @param sizeBytesMax the maximum total size of the bodies that hold a place (being read, or awaiting an answer). A
+   * @param sizeBytesMax the maximum total size of the bodies that hold a permit (being read, or awaiting a response). A
    * lone body can exceed it
    */
   constructor(sizeBytesMax: number, after = afterByTimer) {
@@ -79,9 +79,8 @@ export class BodyQueue {
   /**
    * Pauses a body until its turn comes.
    * @param sizeBytes the announced size, or NaN if there is none
-   * @param refuse answers the request with an error. It is called if too many bodies are waiting, or if this one has
-   * waited too long
-   * @returns a function to call once the request is answered, or undefined if the body has not entered the queue
+   * @param refuse rejects the request. It is called if too many bodies are waiting, or if this one has waited too long
+   * @returns a function to call once the request has its response, or undefined if the body has not entered the queue
    */
   enter(body: PausableBody, sizeBytes: number, refuse: () => void): (() => void) | undefined {
     if (!(sizeBytes > SMALL_BYTES)) return undefined
@@ -110,7 +109,7 @@ export class BodyQueue {
     entry.body.resume()
   }
 
-  /** Takes the place away after `leftMs`, or sooner if the body stops arriving. */
+  /** Revokes the permit after `leftMs`, or sooner if the body stops arriving. */
   #watch(entry: Entry, leftMs: number): void {
     const beforeBytes = entry.body.readBytes()
     entry.cancelTimer = this.#after(PROGRESS_MS, () => {

@@ -37,7 +37,7 @@ interface BodyOwner {
 
 /**
  * Reads the whole body and calls `done` with it, once. If the body exceeds `routeBytesMax` or the server's limit on the
- * total size of all bodies, an error is sent instead. A body whose `Content-Length` is too large is refused before
+ * total size of all bodies, an error is sent instead. A body whose `Content-Length` is too large is rejected before
  * anything is read; otherwise the received bytes are counted. If the client closes the connection, the request is
  * abandoned.
  */

@@ -10,14 +10,14 @@ export const expectedSeconds = (secondsMax: number): string =>
   `a number of seconds above 0 and up to ${secondsMax}, such as 60 or 0.5`
 export const secondsToMs = (seconds: number): number => Math.max(1, Math.round(seconds * 1000))
 
-/** Refuses a key that is absent or not valid (`keyProblem`). */
+/** Rejects a key that is absent or not valid (`keyProblem`). */
 export function checkKey(key: Buffer | undefined): Buffer | Refusal {
   if (key === undefined) return badRequest('key', 'is absent')
   const problem = keyProblem(key)
   return problem === undefined ? key : new Refusal(problem)
 }
 
-/** Refuses a value that is absent or not valid (`valueProblem`). An empty value is valid. */
+/** Rejects a value that is absent or not valid (`valueProblem`). An empty value is valid. */
 export function checkValue(value: Buffer | undefined): Buffer | Refusal {
   if (value === undefined) return badRequest('value', 'is absent; "value=" means an empty one')
   const problem = valueProblem(value)
@@ -48,18 +48,18 @@ function textOf(given: unknown): string {
   return typeof given !== 'object' || given === null ? String(given) : Array.isArray(given) ? '[…]' : '{…}'
 }
 
-/** The reason to refuse a field, with its value. */
+/** The reason to reject a field, with its value. */
 export function mustBe(expected: string, given: unknown): string {
   if (given === undefined) return `is absent; it must be ${expected}`
   const text = quote(textOf(given))
   return `must be ${expected}, found ${text.includes('"') ? `'${text}'` : `"${text}"`}`
 }
 
-/** Refuses a field, and names its value. */
+/** Rejects a field, and names its value. */
 export const badValue = (field: string, expected: string, given: unknown): Refusal =>
   badRequest(field, mustBe(expected, given))
 
-/** Parses a whole number from `least` to `most`, given as a number or as digits. */
+/** Parses an integer from `least` to `most`, given as a number or as digits. */
 export function checkWhole(field: string, given: unknown, least: number, most: number): number | Refusal {
   const number = typeof given === 'number' ? given : /^[0-9]{1,16}$/.test(textOf(given)) ? Number(textOf(given)) : NaN
   return Number.isInteger(number) && number >= least && number <= most
@@ -72,7 +72,7 @@ export const checkDatabase = (given: unknown): number | Refusal =>
   given === undefined ? 0 : checkWhole('db', given, 0, DATABASE_MAX)
 
 /**
- * Parses a positive number of seconds, which may have a fraction, and returns whole ms: at least 1, at most `msMax`.
+ * Parses a positive number of seconds, which may have a fraction, and returns integer ms: at least 1, at most `msMax`.
  */
 export function checkSeconds(field: string, given: unknown, msMax: number): number | Refusal {
   const seconds = typeof given === 'number' ? given : DECIMAL_NUMBER.test(textOf(given)) ? Number(textOf(given)) : NaN

@@ -5,7 +5,7 @@ import { Refusal, badRequest } from './refusal.js'
  * Parses `application/x-www-form-urlencoded` (WHATWG URL standard, "application/x-www-form-urlencoded parsing") to
  * bytes. `+` is a space, `%XX` a byte, and any other byte is itself. Unlike the standard, this parser returns bytes
  * instead of text, and it is strict: a malformed escape, an unknown name, a name that comes twice and a pair without
- * `=` are refused. Empty pairs (`a=1&&b=2&`) are skipped.
+ * `=` are rejected. Empty pairs (`a=1&&b=2&`) are skipped.
  */
 
 const AMPERSAND = 0x26
@@ -16,7 +16,7 @@ const PLUS = 0x2b
 const SPACE = 0x20
 /** Up to this many bytes, a plain loop searches faster than one call of `Buffer.indexOf`. */
 const SEARCHED_BYTES_MAX = 32
-/** The same for a loop that saves three such calls. */
+/** Like `SEARCHED_BYTES_MAX`, for a loop that saves three such calls. */
 const PLAIN_BYTES_MAX = 256
 
 const NO_DIGIT = 0xff
@@ -50,7 +50,7 @@ export function parseForm(
   fields: FormFields,
   takeRepeatable?: (name: string, value: Buffer) => boolean
 ): Array<Buffer | undefined> | Refusal {
-  // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check refuses no valid
+  // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check rejects no valid
   // form.
   if (form[0] === OPENING_BRACE)
     return badRequest('form', 'looks like JSON; send JSON as the body, with "content-type: application/json"')
@@ -82,7 +82,7 @@ export function parseForm(
 function endOfPlain(form: Buffer, start: number): number {
   const end = Math.min(form.length, start + PLAIN_BYTES_MAX)
   let at = start
-  while (at < end && (form[at] as number) > PLUS) at++ // the highest of the three
+  while (at < end && (form[at] as number) > PLUS) at++ // `+` has the highest code of `&`, `%` and `+`
   return at
 }
 
@@ -123,7 +123,7 @@ export function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer |
   const size = raw.length
   let percents = 0
   for (let at = firstPercent < 0 ? size : firstPercent; at < size; at++) if (raw[at] === PERCENT) percents++
-  // This is the exact size if every `%` begins a well-formed escape. Otherwise, the loop below refuses `raw`.
+  // This is the exact size if every `%` begins a well-formed escape. Otherwise, the loop below rejects `raw`.
   const decoded = Buffer.allocUnsafe(Math.max(0, size - percents * 2))
   let length = 0
   for (let at = 0; at < size; at++) {

@@ -27,7 +27,7 @@ export interface SetRequest {
 /** The fields of a JSON object. */
 export type JsonFields = Readonly<Record<string, unknown>>
 
-/** Parses `{"key":…,"value":…}`, optionally with `keyEncoding`, `encoding` and `ttl`. Other fields are refused. */
+/** Parses `{"key":…,"value":…}`, optionally with `keyEncoding`, `encoding` and `ttl`. Other fields are rejected. */
 export function parseJsonSet(body: Buffer): SetRequest | Refusal {
   const fields = parseObject(body, ['key', 'value', 'encoding', 'ttl', 'keyEncoding'])
   if (fields instanceof Refusal) return fields
@@ -39,7 +39,7 @@ export function parseJsonSet(body: Buffer): SetRequest | Refusal {
   return expiry instanceof Refusal ? expiry : { key, value, expiry }
 }
 
-/** Parses `{"key":…}`, optionally with `keyEncoding`. Other fields are refused. */
+/** Parses `{"key":…}`, optionally with `keyEncoding`. Other fields are rejected. */
 export function parseJsonDelete(body: Buffer): Buffer | Refusal {
   const fields = parseObject(body, ['key', 'keyEncoding'])
   return fields instanceof Refusal ? fields : jsonKey(fields)
@@ -107,7 +107,7 @@ export function parseJson(body: Buffer): unknown {
   }
 }
 
-/** Refuses what is not an object, and an object with other fields than `known`. */
+/** Rejects what is not an object, and an object with other fields than `known`. */
 export function checkObject(field: string, parsed: unknown, known: readonly string[]): JsonFields | Refusal {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     return badRequest(field, 'must be one JSON object')
@@ -154,7 +154,7 @@ export function quoteLongIntegers(body: Buffer, name: string): Buffer {
   return Buffer.concat(pieces)
 }
 
-/** Refuses valid JSON in which an object has a name twice. `JSON.parse` silently keeps only the last of them. */
+/** Rejects valid JSON in which an object has a name twice. `JSON.parse` silently keeps only the last of them. */
 export function refuseRepeatedName(body: Buffer): Refusal | undefined {
   const openObjects: Array<Set<string>> = []
   let stringStart = 0
@@ -195,7 +195,7 @@ function endOfString(body: Buffer, start: number): number {
 }
 
 /**
- * Encodes a field as UTF-8. Refuses lone surrogates, which have no encoding: `Buffer.from` would silently replace them.
+ * Encodes a field as UTF-8. Rejects lone surrogates, which have no encoding: `Buffer.from` would silently replace them.
  */
 function textBytes(field: string, text: unknown): Buffer | undefined | Refusal {
   if (text === undefined) return undefined

@@ -53,7 +53,7 @@ export function onlyFormatProblem(
   return encodingProblem(contentEncoding)
 }
 
-/** Refuses a compressed body. */
+/** Rejects a compressed body. */
 export function encodingProblem(contentEncoding: string | undefined): Refusal | undefined {
   if (contentEncoding === undefined || contentEncoding.trim().toLowerCase() === 'identity') return undefined
   return unsupported(`Content-Encoding: ${contentEncoding}`, 'the body without Content-Encoding')
@@ -63,13 +63,13 @@ export function encodingProblem(contentEncoding: string | undefined): Refusal | 
 const ESCAPED_BYTE = /%[89a-f]/i
 
 /**
- * Refuses a body in a charset other than UTF-8, because values are stored unchanged, and readers decode them as UTF-8.
+ * Rejects a body in a charset other than UTF-8, because values are stored unchanged, and readers decode them as UTF-8.
  * Returns undefined if the body is accepted. A pure ASCII body is accepted with any charset, because it means the same
  * in UTF-8. The client library REST-assured needs this: it declares ISO-8859-1 for every form.
  */
 export function charsetProblem(contentType: string | undefined, format: BodyFormat, body: Buffer): Refusal | undefined {
   if (contentType === undefined || contentType === FORM || contentType === JSON_TYPE) return undefined
-  // The charset has no meaning there (RFC 7578 section 8), and Apache's HttpClient sends ISO-8859-1.
+  // The charset has no meaning for multipart bodies (RFC 7578 section 8), and Apache's HttpClient sends ISO-8859-1.
   if (format === 'multipart') return undefined
   if (!hasOtherCharset(contentType.split(';').slice(1))) return undefined
   const same = isAscii(body) && !(format === 'form' && ESCAPED_BYTE.test(body.toString('latin1')))
@@ -85,7 +85,7 @@ export function hasOtherCharset(parameters: readonly string[]): boolean {
   })
 }
 
-/** Like `bodyFormat`, for routes whose body has no value to store. Multipart is refused. */
+/** Like `bodyFormat`, for routes whose body has no value to store. Multipart is rejected. */
 export function formatOf(request: {
   header: (name: 'content-type' | 'content-encoding') => string | undefined
 }): Exclude<BodyFormat, 'multipart'> | Refusal {

@@ -8,11 +8,11 @@ import { type Refusal, badRequest } from './refusal.js'
 const HEAD_BYTES_MAX = 8192
 /**
  * Maximum number of parts. In practice this limit is never reached, because no route has that many fields. A body with
- * too many parts is refused earlier, at its first unknown or repeated field.
+ * too many parts is rejected earlier, at its first unknown or repeated field.
  */
 const PARTS_MAX = 8
 /**
- * Encodings that some mail libraries use for parts. RFC 7578 section 4.7 deprecates them. They are refused, because
+ * Encodings that some mail libraries use for parts. RFC 7578 section 4.7 deprecates them. They are rejected, because
  * otherwise the encoded text would be stored instead of the value.
  */
 const ENCODED = /^\s*(?:base64|quoted-printable)\s*$/i

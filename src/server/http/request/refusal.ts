@@ -1,7 +1,7 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 
 /**
- * Why a request is refused. Parsers return a `Refusal` instead of their result. They do not throw, because invalid
+ * Why a request is rejected. Parsers return a `Refusal` instead of their result. They do not throw, because invalid
  * input is not an exceptional case.
  */
 export class Refusal {

@@ -79,7 +79,7 @@ export const inviteRoutes = [
       exchange.api.changeAdmission({ kind: 'cancel-invites', reopens: !required }, { timeoutMs }, answer)
     }
   }),
-  // The node's copies are placed elsewhere.
+  // The node's replicas are placed on other nodes.
   changeRoute({
     id: 'revokeNode',
     endpoint: 'POST /v1/cluster/revoke',

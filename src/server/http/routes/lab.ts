@@ -75,7 +75,7 @@ const withoutFields = (id: string, endpoint: Endpoint, summary: string, call: La
   })
 
 export const labRoutes = [
-  // Other clients than administrators only learn whether there is a lab.
+  // Clients that are not administrators only learn whether a fault lab exists.
   route({
     id: 'lab',
     endpoint: 'GET /v1/lab',

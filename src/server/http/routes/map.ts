@@ -92,8 +92,8 @@ const answerJson = memoized((answer: Exclude<MapAnswer, { readonly kind: 'failed
 )
 
 /**
- * Answers with all changes after an epoch, as soon as there are any. `changes` is empty after a timeout. If the node no
- * longer has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
+ * Responds with all changes after an epoch, as soon as there are any. `changes` is empty after a timeout. If the node
+ * no longer has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
  */
 function awaitChanges(exchange: Exchange, after: number, timeoutMs: number): void {
   const sendAnswer = exchange.awaitAnswer((answer: MapAnswer) => {

@@ -88,7 +88,7 @@ export const memberRoutes: Route[] = [
     serve(exchange) {
       const { api } = exchange
       if (!mentions(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
-      // This takes a second if a member does not answer.
+      // This takes a second if a member does not respond.
       exchange.report('surveyed members', () =>
         new Promise<readonly object[]>((resolve) => {
           api.surveyMembers(resolve)
@@ -98,7 +98,7 @@ export const memberRoutes: Route[] = [
   },
   memberChange('leave', 'Let a member hand over its copies and leave'),
   memberChange('stay', 'Cancel the leaving of a member'),
-  // Partitions without a quorum continue with the copies that are left.
+  // Partitions without a quorum continue with the replicas that are left.
   changeRoute({
     id: 'recover',
     endpoint: 'POST /v1/cluster/recover',

@@ -19,24 +19,24 @@ import { toJson } from '../answer/to-json.js'
 const POLL_MS = 100
 const POLL_MS_PER_PARTITION = 0.1
 /**
- * The judgement is renewed this often, in ms, for what is not part of the state: readiness, certificates, the age of
- * elections.
+ * Health is re-evaluated this often, in ms, for inputs outside the cluster state: readiness, certificates and the age
+ * of elections.
  */
 const JUDGE_EVERY_MS = 1000
 const JUDGE_MS_PER_PARTITION = 3
-/** The members are asked about themselves this often, in ms. */
+/** The interval between two surveys of the members, in ms. */
 const SURVEY_EVERY_MS = 2000
 const SURVEY_MS_PER_MEMBER = 200
 const SURVEY_MS_PER_PARTITION = 10
-/** Other members are asked this often, in ms, while they may know of masters that this node does not. */
+/** Other members are polled this often, in ms, while they may know of masters that this node does not. */
 const MASTERS_EVERY_MS = 1000
-/** In the first seconds of a failover, the state is read and the others are asked this often, in ms. */
+/** In the first seconds of a failover, the state is read and other members are polled this often, in ms. */
 const FAILOVER_EVERY_MS = 50
-/** While an election is under way, it is checked this often, in ms, whether it is overdue. */
+/** How often an election in progress is checked for being overdue, in ms. */
 const ELECTION_CHECK_MS = 250
-/** Masters go on reporting a restarted member as unavailable for up to this many ms after it has caught up. */
+/** Masters keep reporting a restarted member as unavailable for up to this many ms after it has caught up. */
 const REPORT_LAG_MS = 1500
-/** The coordinator is asked about a running plan this often, in ms, and has as long to answer. */
+/** The interval and the timeout, in ms, for polling the coordinator about a running plan. */
 const PLAN_EVERY_MS = 1000
 
 /** An overview with its JSON, which all readers share. */
@@ -46,10 +46,10 @@ export interface Edition {
 }
 
 /**
- * Called after each judgement, at least every few seconds. The edition is the same object until something changes, and
- * undefined while the node starts.
- * @param isSettled whether the members have had their time to answer, and no election is under way whose outcome
- * decides the judgement
+ * Called after each evaluation, at least every few seconds. The snapshot is the same object until something changes,
+ * and undefined while the node starts.
+ * @param isSettled whether the members have had their time to respond, and no election is in progress whose outcome
+ * decides the evaluation
  */
 export type OverviewReader = (edition: Edition | undefined, isSettled: boolean) => void
 
@@ -89,7 +89,7 @@ export class OverviewFeed {
 const aliveIn = (state: ClusterState | undefined): string[] =>
   (state?.members ?? []).flatMap(({ name, health, running }) => (running && health === 'alive' ? name : []))
 
-/** A question to other nodes that is repeated, but never while it is open. */
+/** Polls other nodes periodically, with at most one request in flight. */
 class Repeated {
   #isOpen = false
   #answeredMs = -Infinity
@@ -98,7 +98,7 @@ class Repeated {
     return this.#answeredMs > -Infinity
   }
 
-  /** @param ask has to call `done` when it has the answer */
+  /** @param ask sends the request, and must call `done` when the response arrives */
   askIfOlder(ageMs: number, ask: (done: () => void) => void): void {
     if (this.#isOpen || performance.now() - this.#answeredMs < ageMs) return
     this.#isOpen = true
@@ -109,7 +109,7 @@ class Repeated {
   }
 }
 
-/** Gathers the facts from the first reader's arrival to the last one's departure. */
+/** Collects cluster state and evaluates it for as long as the feed has readers. */
 class Observer {
   readonly #api: NodeApi
   readonly #certificate: () => Facts['certificate']
@@ -123,16 +123,17 @@ class Observer {
   #informants: readonly string[] = []
   #isFailover = false
   #surveyed: Facts['surveyed'] = []
-  /** The members that were alive when that survey began. */
+  /** The members that were alive when the last completed survey began. */
   #surveyedAlive: ReadonlySet<string> = new Set()
   #planWaitsFor = ''
   #state: ClusterState | undefined
   #newsJson = ''
   #isElecting = false
-  /** Until when a report of unavailable copies may be out of date. -Infinity if there is none. */
+  /** Until when a report of unavailable replicas may be out of date. -Infinity if there is none. */
   #lagUntilMs = -Infinity
   /**
-   * The facts other than the state from which the edition was made. Empty if the state or the news have changed since.
+   * The inputs of the last overview other than the cluster state, as JSON. Empty if the state or the reported masters
+   * have changed since.
    */
   #factsJson = ''
   #edition: Edition | undefined
@@ -188,7 +189,7 @@ class Observer {
     }
   }
 
-  /** A member that has just returned may have found damage at its start, so the judgement needs its answer. */
+  /** A member that has just returned may have found damage at its start, so the evaluation needs its response. */
   #isSurveyComplete(state: ClusterState | undefined): boolean {
     return aliveIn(state).every((name) => this.#surveyedAlive.has(name))
   }
@@ -235,8 +236,8 @@ class Observer {
   }
 
   /**
-   * Answers arrive within a turn of the node's main loop, where the state may be half changed, so the judgement waits
-   * for a timer.
+   * Responses arrive within a turn of the node's main loop, where the state may be half changed, so the evaluation
+   * waits for a timer.
    */
   #answered(done: () => void): void {
     done()
@@ -246,7 +247,7 @@ class Observer {
 
   #judge(known: ClusterState | undefined, nowMs: number): void {
     if (known !== this.#state) this.#factsJson = ''
-    // News of a partition that the earlier state lacked was dropped, so it has to be heard again.
+    // Reports about partitions that the earlier state lacked were dropped, so they must be applied again.
     if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
     this.#state = known
     const state = known && this.#heard.complete(known)
@@ -254,7 +255,7 @@ class Observer {
     if (status === undefined) return this.#publish(undefined, true)
     const { overdue, isUnderWay } = this.#elections.update(state, nowMs)
     this.#isElecting = isUnderWay
-    // The splits of a plan cause elections too, but may go on for minutes and are not worth the haste.
+    // The splits of a plan cause elections too, but may last minutes and do not justify fast polling.
     this.#isFailover = isUnderWay && state?.members.some(({ running }) => !running) === true
     this.#informants = state === undefined ? [] : informants(state)
     const { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones = [] } = status

@@ -13,13 +13,13 @@ import { toJson } from '../answer/to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
 /**
- * A single answer waits at most this many ms for a settled judgement. During a plan, one election may follow the other
- * for longer.
+ * A single response waits at most this many ms for a settled evaluation. During a plan, one election may follow the
+ * other for longer.
  */
 const SETTLE_MS_MAX = ELECTION_MS_MAX + 500
 /**
- * The first event waits at most this many ms for it, so that a stream rarely begins with a judgement that lacks the
- * members' answers.
+ * The first event waits at most this many ms for a settled evaluation, so that a stream rarely begins with one that
+ * lacks the members' responses.
  */
 const FIRST_EVENT_MS_MAX = 100
 const KEEP_ALIVE_EVERY_MS = 1000
@@ -29,7 +29,7 @@ const healthSchema = s.namedObject('Health', {
   summary: s.text('One line for people.'),
   findings: s.list(
     s.object({
-      code: s.text('Stable; docs/how-to/is-it-well.md lists them.'),
+      code: s.text('Stable; docs/how-to/health-checks.md lists them.'),
       severity: s.oneOfWords('warning', 'critical'),
       what: s.text('What is wrong.'),
       next: s.text('What happens next, or what to do.')
@@ -80,7 +80,8 @@ const overviewSchema = s.namedObject('Overview', {
 })
 
 export const overviewRoutes = [
-  // 200 whatever the judgement is, because a load balancer should not drop a node for the troubles of another.
+  // The status is 200 whatever the cluster's health, because a load balancer should not drop a node for another node's
+  // failure.
   route({
     id: 'health',
     endpoint: 'GET /v1/health',
@@ -131,17 +132,17 @@ function answerOnce(exchange: Exchange, textOf: (edition: Edition) => string): v
 
 const events = new WeakMap<Edition, Piece>()
 
-/** An edition as an event, encoded once for all streams. */
+/** An overview snapshot as an event, encoded once for all streams. */
 function eventOf(edition: Edition): Piece {
   const event = events.get(edition) ?? new Piece(Buffer.from(`data: ${edition.json}\n\n`))
   events.set(edition, event)
   return event
 }
 
-/** One reader of events. If it is slow, it skips editions: nothing queues up for it. */
+/** Streams overviews to one client. A slow client skips snapshots, so nothing queues up for it. */
 class OverviewStream implements StreamOwner {
   readonly #exchange: Exchange
-  /** Undefined until the first event. Until then, an error is an ordinary answer. */
+  /** Undefined until the first event. Until then, an error is an ordinary response. */
   #stream: AnswerStream | undefined
   #newest: Edition | undefined
   #sent: Edition | undefined

@@ -13,8 +13,8 @@ const TYPES = { 'index.html': 'text/html', 'page.js': 'text/javascript', 'page.c
 type FileName = keyof typeof TYPES
 
 /**
- * The page shows keys and values that others have written, and holds a token. So no text can become code or markup, and
- * nothing can be sent elsewhere.
+ * The Content Security Policy. The web UI shows untrusted keys and values, and holds a token. So no text may become
+ * code or markup, and nothing may be sent to other origins.
  */
 const POLICY = [
   "default-src 'none'",
@@ -32,7 +32,7 @@ const POLICY = [
 interface PageFile {
   readonly plain: Buffer
   readonly zipped: Buffer
-  /** Weak, because it stands for both encodings. */
+  /** The ETag. It is weak, because both content encodings share it. */
   readonly tag: string
   readonly headers: CommonHeaders
 }
@@ -44,7 +44,7 @@ interface PageFile {
 let files: Readonly<Record<FileName, PageFile>> | undefined
 
 function read(name: FileName): PageFile {
-  // This module's own address does not tell where the package is, because it is another one inside the bundled program.
+  // The package is resolved by name, because this module's own path is different in the bundle.
   const root = dirname(createRequire(import.meta.url).resolve('gokeydb/package.json'))
   const plain = readFileSync(join(root, 'dist/page', name))
   const headers = new CommonHeaders(
@@ -65,10 +65,7 @@ function read(name: FileName): PageFile {
   }
 }
 
-/**
- * Answers with a file that `build.js` has made. Browsers ask each time whether their copy is current, so an upgrade
- * shows with the next reload.
- */
+/** Serves a file built by `build.js`. Browsers revalidate it on each load, so an upgrade shows with the next reload. */
 function servePage(exchange: Exchange, name: FileName): void {
   try {
     files ??= { 'index.html': read('index.html'), 'page.js': read('page.js'), 'page.css': read('page.css') }

@@ -28,7 +28,7 @@ export const partitionRoutes = [
     summary: 'All partitions with their masters',
     answers: { 200: s.object({ partitions: s.list(partitionSchema) }) },
     handle(exchange) {
-      // The node asks the other members which partitions they lead.
+      // The node queries the other members for the partitions that they lead.
       exchange.report('partitions', () =>
         new Promise<readonly object[]>((resolve) => {
           exchange.api.surveyPartitions(resolve)

@@ -88,8 +88,8 @@ export const planRoutes = [
 ]
 
 /**
- * A question takes one of its client's places, so only the requests of that client share it. The coordinator computes
- * once for all.
+ * Responds with a report from the coordinator. The RPC counts against its client's budget, so only that client's
+ * requests share it. The coordinator computes once for all.
  */
 export function askCoordinator(
   exchange: Exchange,

@@ -45,8 +45,8 @@ export const readinessRoutes: Route[] = [
 ]
 
 /**
- * 200 if this node can serve requests, otherwise 503 with the reasons. Outsiders learn only which checks fail, because
- * the details have names and addresses of members, and paths on the disk.
+ * 200 if this node can serve requests, otherwise 503 with the reasons. Unauthenticated clients learn only which checks
+ * fail, because the details have names and addresses of members, and paths on the disk.
  */
 export function answerReadiness(exchange: Exchange, query: string): void {
   const report = exchange.api.readiness()

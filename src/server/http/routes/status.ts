@@ -154,7 +154,7 @@ export const statusRoutes = [
 ]
 
 /**
- * In a large cluster the node may first have to ask the coordinator for the failure tolerance, which takes a moment.
+ * In a large cluster the node may first have to query the coordinator for the failure tolerance, which takes a moment.
  */
 function status(exchange: Exchange): void {
   const {
@@ -171,7 +171,7 @@ function status(exchange: Exchange): void {
   exchange.report('status', () => compute(RECHECKS_MAX))
 }
 
-/** A node that is still starting answers too, with what it has. */
+/** Serves `/metrics`. A node that is still starting responds too, with the metrics that it has. */
 function metrics(exchange: Exchange): void {
   const {
     api,

@@ -36,7 +36,7 @@ const listedToken = {
   expired: s.flag()
 }
 
-/** The node checks the name and the rights further. */
+/** The node checks the name and the permissions further. */
 const newToken = {
   name: v.pipe(
     s.text(),
@@ -55,7 +55,8 @@ const newToken = {
 }
 
 export const tokenRoutes = [
-  // No listing is filtered, so a client with a limited token needs this to find its keys.
+  // Listings are not filtered by permission, so a client with a restricted token needs this route to learn which keys
+  // it may access.
   route({
     id: 'rights',
     endpoint: 'GET /v1/rights',
@@ -140,7 +141,7 @@ const listed = (token: MapToken, nowMs: number): object => ({
   expired: (token.expiresAtMs ?? Infinity) <= nowMs
 })
 
-/** The cluster's time, in ms since 1970. */
+/** The cluster's time, as Unix time in ms. */
 export const timeMsOf = ({ shared }: Exchange): number => Math.round(shared.options.timeMs?.() ?? 0)
 
 function createToken(exchange: Exchange, asked: Input<typeof newToken>, timeoutMs: number): void {

@@ -103,7 +103,7 @@ export function batchOf(fields: JsonFields): Batch | Refusal {
 }
 
 /**
- * Refuses a body that is too expensive to parse. The usual cause is thousands of operations, which can be counted
+ * Rejects a body that is too expensive to parse. The usual cause is thousands of operations, which can be counted
  * without parsing.
  */
 function refuseStructure(body: Buffer): Refusal {

@@ -66,7 +66,7 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
     const isAtomic = parsed.onFailure === 'abort'
     if (!isAtomic && idempotencyKey !== undefined)
       return exchange.fail(badRequest('Idempotency-Key', 'needs an atomic batch').detail)
-    // Otherwise its allowed part would be carried out.
+    // A non-atomic batch is authorized up front. Otherwise its permitted operations would be executed.
     const forbidden = isAtomic ? undefined : transactionProblem(exchange.principal, parsed)
     if (forbidden !== undefined) return exchange.fail(forbidden)
     exchange.runInOrder(onlyKey(parsed), () => {
@@ -94,7 +94,7 @@ export function batchOptions(
   return consistency instanceof Refusal ? consistency : { timeoutMs, consistency }
 }
 
-/** Reads and parses the JSON body of such a request. Calls `use`, unless the request is answered with an error. */
+/** Reads and parses a JSON body with transactions. Calls `use`, unless the request is rejected. */
 export function withBatchBody<Parsed>(
   exchange: BaseExchange,
   parse: (body: Buffer) => Parsed | Refusal,
@@ -141,7 +141,7 @@ function runAtomic(exchange: BaseExchange, transaction: Transaction, options: St
   )
 }
 
-/** What became of one operation of a batch that is not atomic. `result` is undefined if the answer was lost. */
+/** The outcome of one operation of a batch that is not atomic. `result` is undefined if the response was lost. */
 type Outcome =
   | { readonly revision: Revision; readonly result: OperationResult | undefined }
   | { readonly error: KvErrorDetail }
@@ -186,8 +186,8 @@ function runEach(exchange: BaseExchange, { database, operations }: Batch, option
 }
 
 /**
- * The indexes of the operations, by transaction. Those for the same key share one, which keeps their order. So does a
- * whole database above 0.
+ * Groups the operations' indexes into transactions. Operations on the same key share one, which keeps their order. In a
+ * database above 0, all operations do.
  */
 function groupsOf(database: number, operations: readonly Operation[]): number[][] {
   const byKey = new Map<string, number[]>()
@@ -220,7 +220,7 @@ function answerEach(
 const writeError = (json: JsonWriter, detail: KvErrorDetail): JsonWriter =>
   json.text(JSON.stringify({ error: errorObject(detail) }))
 
-/** Appends the fields of a committed transaction's answer. */
+/** Appends the fields of a committed transaction's response. */
 export function writeCommitted(
   json: JsonWriter,
   revision: Revision,
@@ -234,7 +234,7 @@ export function writeCommitted(
   return json.ascii(']')
 }
 
-/** @param revision that of the transaction */
+/** @param revision the transaction's revision */
 function writeResult(json: JsonWriter, index: number, result: OperationResult, revision: Revision): JsonWriter {
   switch (result.kind) {
     case 'value':

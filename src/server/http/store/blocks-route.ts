@@ -16,7 +16,7 @@ import { SESSION_PATTERN, slotKey } from './transactions-request.js'
 const BINARY = 'application/octet-stream'
 /** Blocks with this many bytes are begun in one turn of the client. The node checks each of their keys. */
 const STEP_BYTES = 64 * 1024
-/** A block counts as at least this many, for the work that it causes whatever its size. */
+/** The minimum size at which a block is counted, to cover its fixed cost. */
 const BLOCK_BYTES_MIN = 1024
 
 const resultSchema = s.named(

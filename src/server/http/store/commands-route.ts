@@ -1,4 +1,4 @@
-/** `POST /v1/commands`: Redis commands for clients that speak only HTTP, such as the page. */
+/** `POST /v1/commands`: Redis commands for clients that speak only HTTP, such as the web UI. */
 import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
 import { assert } from '../../../base/index.js'
@@ -81,9 +81,9 @@ export const commandsRoutes: Route[] = [
 ]
 
 /**
- * The replies of a write may have popped elements, so they must not be refused afterwards. The write is undone unless
+ * The replies of a write may have popped elements, so they must not be rejected afterwards. The write is undone unless
  * they fit into the memory that it has, and then runs again with more.
- * @param attempt its place in `REPLY_BYTES_STEPS`
+ * @param attempt the index in `REPLY_BYTES_STEPS`
  */
 function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, attempt = 0): void {
   const steps = [commands.step]

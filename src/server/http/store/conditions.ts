@@ -13,15 +13,15 @@ import { Refusal, badRequest } from '../request/refusal.js'
 export type Revisions = '*' | readonly number[]
 
 /**
- * An entity tag in a list. Proxies that compress an answer mark its tag as weak (`W/`), and shells remove quotes.
+ * An entity tag in a list. Proxies that compress a response mark its tag as weak (`W/`), and shells remove quotes.
  * Neither changes the revision.
  */
 const TAG = /[ \t]*(?:(?:W\/)?"([!#-~\x80-\xff]*)"|([0-9]{1,16}))[ \t]*(?:,|$)/y
 
 /**
  * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag may be no revision,
- * such as a proxy's `"2-gzip"`. `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` refuses it,
- * because a client would answer a 412 by trying again for ever.
+ * such as a proxy's `"2-gzip"`. `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` rejects it,
+ * because a client would retry after a 412 for ever.
  */
 export function revisionsIn(
   exchange: BaseExchange,
@@ -54,7 +54,7 @@ export const matches = (revisions: Revisions, revision: number): boolean =>
 export const revisionCheck = (key: Uint8Array, revision: number): Check =>
   revision === 0 ? { kind: 'absent', key } : { kind: 'revision', key, revision: toRevision(revision) }
 
-/** The checks that the headers of a write ask for. */
+/** The checks that the headers of a write request. */
 export function checksOf(exchange: BaseExchange, key: Uint8Array): Check[] | Refusal {
   const checks: Check[] = []
   const match = revisionsIn(exchange, 'If-Match')
@@ -77,7 +77,7 @@ export function idempotencyKeyOf(exchange: BaseExchange): Buffer | undefined | R
   return badRequest('Idempotency-Key', `must have 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} bytes, found ${text.length}`)
 }
 
-/** Refuses the conditional headers, for a route whose request is not about one key. */
+/** Rejects the conditional headers, for a route whose request is not about one key. */
 export function refuseConditions(exchange: BaseExchange, instead: string): Refusal | undefined {
   if (!exchange.hasTerms) return undefined
   if (exchange.header('if-match') !== undefined) return badRequest('If-Match', `has no meaning here; ${instead}`)

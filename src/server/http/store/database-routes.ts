@@ -16,7 +16,7 @@ const EXPECTED_DATABASE = `a whole number from 0 to ${DATABASE_MAX}`
 const clearFields = {
   prefix: s.optional(
     s.described(
-      // `clearRequestOf` refuses an empty one, and says what to do instead.
+      // `clearRequestOf` rejects an empty prefix, and says what to do instead.
       v.pipe(s.bytes(), v.metadata({ minLength: 1 })),
       'Delete the keys that begin with these bytes, page by page: this is not atomic.',
       'gr'
@@ -101,7 +101,7 @@ function clear(exchange: Exchange, input: Input<typeof clearFields>): void {
 }
 
 /**
- * No field that is forgotten or empty, such as an unset variable of a script, makes the request delete a whole
+ * Builds the clear request. A missing or empty field, such as a script's unset variable, never deletes a whole
  * database.
  */
 function clearRequestOf({ prefix, db, all: isAll }: Input<typeof clearFields>): ClearRequest | Refusal {

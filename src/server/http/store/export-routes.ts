@@ -107,7 +107,7 @@ function ask(exchange: Exchange, request: ExportRequest, timeoutMs: number): voi
         if (answer.kind === 'failed') return exchange.fail(answer.detail)
         if (request.step === 'release') return exchange.succeedEmpty([])
         if (answer.kind === 'page') {
-          // The end is said, not implied: a proxy that drops the header must not make a partition look complete.
+          // The end is marked explicitly: a proxy that drops the header must not make a partition look complete.
           const cursor = answer.cursor === undefined ? 'end' : Buffer.from(answer.cursor).toString('base64url')
           return exchange.succeed(answer.keys, pageHeaders, ['X-Checksum', answer.checksum, 'X-Cursor', cursor])
         }

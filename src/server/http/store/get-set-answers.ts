@@ -7,7 +7,7 @@ import type { Header, Reply } from '../answer/reply.js'
 
 const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
 
-/** Sends the node's answer to a set. */
+/** Sends the node's response to a set. */
 export function answerSet(reply: Reply, key: Buffer, answer: KvAnswer): void {
   if (answer.kind === 'failed') return reply.fail(answer.detail)
   assert(answer.kind === 'set', `the node answered a set with "${answer.kind}"`)
@@ -23,24 +23,24 @@ function quotedKey(key: Buffer): string {
   return `"${keyText(key)}"`
 }
 
-/** Sends the node's answer to a delete. Deleting a key that does not exist succeeds with `"deleted":false`. */
+/** Sends the node's response to a delete. Deleting a key that does not exist succeeds with `"deleted":false`. */
 export function answerDelete(reply: Reply, answer: KvAnswer): void {
   if (answer.kind === 'failed') return reply.fail(answer.detail)
   assert(answer.kind === 'delete', `the node answered a delete with "${answer.kind}"`)
   reply.succeedJson(`{"deleted":${answer.deleted},"revision":${answer.revision}}`)
 }
 
-/** How the client asked for a value. */
+/** The form in which the client requested a value. */
 export interface ReadForm {
   readonly key: Buffer
   readonly json: boolean
-  /** Whether this is a local read. Its value can be stale, so the answer gives an upper bound on the staleness. */
+  /** Whether this is a local read. Its value can be stale, so the response gives an upper bound on the staleness. */
   readonly local: boolean
 }
 
 /**
- * Headers for values that are UTF-8, and for all others. `no-store`, because a cached answer would make a linearizable
- * read stale.
+ * Headers for values that are UTF-8, and for all others. `no-store`, because a cached response would make a
+ * linearizable read stale.
  */
 const asText = new CommonHeaders(
   'Content-Type',
@@ -59,7 +59,7 @@ const asBytes = new CommonHeaders(
   'no-store'
 )
 
-/** Sends the node's answer to a get. */
+/** Sends the node's response to a get. */
 export function answerGet(reply: Reply, form: ReadForm, answer: KvAnswer): void {
   if (answer.kind === 'failed') return reply.fail(answer.detail)
   if (answer.kind === 'missing')

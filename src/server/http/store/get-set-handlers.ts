@@ -9,7 +9,7 @@ import { readKey, setOperation, writeKey } from './one-key.js'
 
 /**
  * The handlers of `/get`, `/set` and `/delete`. They are used whether the request was parsed by node:http or by the
- * faster parser in `fast/`. A plain request takes the node's short way (`NodeApi.get` and `write`), any other is a
+ * faster parser in `fast/`. A plain request takes the node's fast path (`NodeApi.get` and `write`), any other is a
  * transaction.
  */
 

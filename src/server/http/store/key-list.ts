@@ -13,16 +13,16 @@ const EXPIRES_AT = new Literal(',"expiresAt":')
 const END_OF_ITEM = new Literal('},')
 const END_OF_LINE = new Literal('}\n')
 const PAGE_START = '{"keys":['
-/** What an object has besides its key and value, if it has no escapes and its revision has up to 12 digits. */
+/** The JSON overhead per entry besides its key and value, assuming no escapes and a revision of up to 12 digits. */
 const OBJECT_BYTES = 46
 const EXPIRY_BYTES = 26
 
-/** Shorter pages are written quickly enough. */
+/** Only pages with at least this many keys are cached. Shorter ones are cheap to serialize. */
 const KEPT_KEY_COUNT_MIN = 100
 const KEPT_PAGE_COUNT_MAX = 16
 /**
- * After a change, a key is looked for among this many of the earlier page. Behind a larger gap, the keys are written
- * anew.
+ * After a change, a key is searched for among this many keys of the cached page. After a larger gap, keys are
+ * serialized again.
  */
 const GAP_KEY_COUNT_MAX = 128
 
@@ -41,7 +41,7 @@ function writeKey(json: JsonWriter, { key, revision, value, type, expiresAtMs }:
   json.literal(end)
 }
 
-/** A line for each key. */
+/** Serializes the keys as NDJSON, one line for each. */
 export function keyLines(keys: readonly ScannedKey[]): Buffer {
   const json = new JsonWriter(sizeGuess(keys))
   for (const found of keys) writeKey(json, found, END_OF_LINE)
@@ -55,7 +55,7 @@ interface WrittenPage {
   readonly starts: Uint32Array
 }
 
-/** The keys hold about as many bytes again as their JSON has. */
+/** Estimates a cached page's memory. Its keys take about as many bytes as its JSON. */
 const memoryOf = ({ keys, bytes }: WrittenPage): number =>
   SCANNED_KEY_OVERHEAD_BYTES * keys.length + 2 * bytes.buffer.byteLength
 
@@ -66,9 +66,9 @@ const memoryOf = ({ keys, bytes }: WrittenPage): number =>
  */
 export class PageWriter {
   readonly #bytesMax: number
-  /** The one that was used last comes first. */
+  /** The cached pages, the most recently used first. */
   #kept: WrittenPage[] = []
-  /** One key of each page. A page is only kept once that key has come again, so a long scan displaces nothing. */
+  /** One key of each page. A page is cached only when that key is seen again, so a long scan displaces nothing. */
   readonly #seen = new WeakSet<ScannedKey>()
 
   /** @param bytesMax the most memory for kept pages */

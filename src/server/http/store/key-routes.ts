@@ -39,7 +39,7 @@ const deleteFields = formFields('key', 'db', 'timeout')
 const putFields = formFields(...deleteFields.names, 'ttl')
 const getFields = formFields(...deleteFields.names, 'consistency', 'wait')
 
-/** What all requests for one key have. */
+/** The fields common to all single-key requests. */
 interface KeyRequest {
   readonly database: number
   readonly key: Buffer
@@ -89,7 +89,7 @@ const putRoute = (id: string, endpoint: Endpoint, key: s.Schema): Route => ({
   serve: serveKey
 })
 
-/** These are too frequent for schemas. `keyRequest` parses them, also for `fast/`. */
+/** These routes are too hot for schema validation. `keyRequest` parses them, also for `fast/`. */
 export const keyRoutes: Route[] = [
   {
     id: 'getKey',

@@ -22,7 +22,7 @@ const NO_CHECKS: readonly Check[] = []
 
 export type ReadOptions = StoreOptions & Required<Pick<StoreOptions, 'consistency'>>
 
-/** Reads a key, by the node's short way if that is possible. */
+/** Reads a key, on the node's fast path if possible. */
 export function readKey(
   api: NodeApi,
   database: number,
@@ -54,7 +54,7 @@ export function setOperation(key: Uint8Array, value: Uint8Array, expiry: Expiry 
   return expiry === undefined ? { op: 'set', key, value } : { op: 'set', key, value, expiry }
 }
 
-/** Sets or deletes a key under the conditions in the request's headers, and answers the request. */
+/** Sets or deletes a key under the conditions in the request's headers, and sends the response. */
 export function writeKey(exchange: BaseExchange, database: number, operation: Operation, timeoutMs: number): void {
   const checks = exchange.hasTerms ? checksOf(exchange, operation.key) : NO_CHECKS
   if (checks instanceof Refusal) return exchange.fail(checks.detail)
@@ -89,7 +89,7 @@ function answerSet(exchange: BaseExchange, key: Uint8Array, { revision, results 
     .whole(revision)
     .expiresAt(result?.expiresAtMs)
   json.ascii(result === undefined ? `,${ANSWER_LOST}}` : '}')
-  // `POST /set` has always answered 200.
+  // `POST /set` responds with 200 even if it creates the key, for compatibility.
   exchange.succeed(json.bytes, jsonHeaders, headers, exchange.method === 'PUT' && result?.created === true ? 201 : 200)
 }
 

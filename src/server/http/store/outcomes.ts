@@ -3,7 +3,7 @@ import type { TransactionAnswer } from '../../../ports/index.js'
 import { INVALID_REASONS, type InvalidReason, type Transaction } from '../../../../protocols/kv/index.js'
 import { quote } from '../request/refusal.js'
 
-/** The errors that HTTP makes of a transaction that was not committed. */
+/** Converts the outcome of an uncommitted transaction to an HTTP error. */
 
 /** The field that replaces the results of a transaction that was committed, if the cluster no longer has them. */
 export const ANSWER_LOST = '"answerLost":true'

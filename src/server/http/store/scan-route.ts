@@ -22,7 +22,7 @@ import { consistency, db, entrySchema } from './schemas.js'
 /** The size of a page without `?limit=`, and of the pages that most streams are made of. */
 const LIMIT_DEFAULT = 1000
 /**
- * HTTP/1.0 ends an answer of unknown length by closing the connection, which a crash does too. nginx speaks it to
+ * HTTP/1.0 ends a response of unknown length by closing the connection, which a crash does too. nginx speaks it to
  * upstreams by default.
  */
 const streamNeedsChunks = badRequest(
@@ -163,14 +163,14 @@ function answerPage(exchange: Exchange, answer: ScanAnswer): void {
 }
 
 /**
- * A whole scan as one answer, with a line for each key. The next page is read only when the client has taken the one
- * before.
+ * Streams a complete scan as one response, with a line for each key. The next page is read only when the client has
+ * taken the one before.
  */
 class ScanStream implements StreamOwner {
   readonly #exchange: Exchange
   readonly #request: ScanRequest
   readonly #options: StoreOptions
-  /** Undefined until the first page is here. Until then, an error is an ordinary answer. */
+  /** Undefined until the first page is here. Until then, an error is an ordinary response. */
   #stream: AnswerStream | undefined
   /** The cursor after the keys that were written. */
   #cursor: string | undefined
@@ -185,7 +185,7 @@ class ScanStream implements StreamOwner {
   }
 
   start(): void {
-    // A stopping server lets a scan go on until the end of its grace period.
+    // A stopping server lets a scan continue until the end of its grace period.
     if (!this.#exchange.shared.lasting.enter(this.#exchange, () => {})) return
     this.#exchange.whenDisconnected(
       () => {},
@@ -225,7 +225,7 @@ class ScanStream implements StreamOwner {
     this.#leftCount -= answer.keys.length
     if (answer.cursor === undefined) stream.end('complete')
     else if (this.#leftCount <= 0) this.#end({ cursor: answer.cursor }, 'complete')
-    // The node may answer during the call, so without `setImmediate` a long scan could hold up the event loop.
+    // The node may call back synchronously, so without `setImmediate` a long scan could hold up the event loop.
     else if (stream.hasCapacity())
       setImmediate(
         exchange.awaitAnswer<void>(() => {

@@ -1,4 +1,4 @@
-/** The fields, headers and answers that several routes for keys share. */
+/** The fields, headers and responses that several routes for keys share. */
 import * as v from 'valibot'
 import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_TYPES } from '../../../../protocols/kv/index.js'
 import { errorAnswer, jsonAnswer, s } from '../declaration/index.js'

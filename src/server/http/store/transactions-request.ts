@@ -19,7 +19,10 @@ const transactionFields = ['slot', 'sequence', 'db', 'checks', 'operations']
 
 export interface JoinedRequest {
   readonly session: Buffer | undefined
-  /** Each is still to be checked by `parseTransaction`, because it fails alone. */
+  /**
+   * Not validated yet. Each goes through `parseTransaction` separately, so that an invalid one does not fail the
+   * others.
+   */
   readonly transactions: readonly unknown[]
 }
 
@@ -45,7 +48,7 @@ export function parseTransactions(body: Buffer): JoinedRequest | Refusal {
   return { session: session === undefined ? undefined : Buffer.from(session, 'latin1'), transactions }
 }
 
-/** The idempotency key of a slot is the session and the slot's number. */
+/** The idempotency key of an idempotency slot is the session and the slot's number. */
 export function slotKey(session: Buffer, slot: number): Buffer {
   const key = Buffer.allocUnsafe(session.length + 2)
   key.set(session)

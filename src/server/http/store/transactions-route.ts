@@ -1,4 +1,4 @@
-/** `POST /v1/transactions`: many independent transactions in one request, with a line of the answer for each. */
+/** `POST /v1/transactions`: many independent transactions in one request, with a line of the response for each. */
 import * as v from 'valibot'
 import { isReadOnly, returnsValue, type Transaction } from '../../../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
@@ -25,16 +25,16 @@ import {
   TRANSACTION_COUNT_MAX
 } from './transactions-request.js'
 
-/** Lines wait this many ms for the slower transactions of their request. Then the answer becomes a stream. */
+/** Lines wait this many ms for the slower transactions of their request. Then the response becomes a stream. */
 const COLLECT_MS = 50
-/** So it does once the lines that wait have this many bytes. */
+/** The response also becomes a stream once the buffered lines reach this size. */
 const COLLECT_BYTES = 64 * 1024
-/** A line of up to this size is sent even if the server holds too many bytes of answers. */
+/** A line of up to this size is sent even if the server holds too many bytes of responses. */
 const SMALL_LINE_BYTES = 1024
 /** This many transactions are begun in one turn of the client. */
 const STEP_COUNT = 128
 /**
- * How many transactions that return values may run at once, since each may return 4 MiB. A small answer allows one
+ * How many transactions that return values may run at once, since each may return 4 MiB. A small response allows one
  * more, and a large one halves the number.
  */
 const WINDOW = { first: 64, min: 4 }
@@ -125,13 +125,13 @@ class JoinedTransactions implements StreamOwner {
   readonly #deadlineMs: number
   /** The transactions before this index have been parsed. */
   #nextIndex = 0
-  /** Those that return values and have not begun. */
+  /** Transactions that return values and have not begun. */
   readonly #waiting: Array<{ readonly index: number; readonly transaction: Transaction }> = []
   #runningCount = 0
-  /** How many of the running ones return values, and how many may. */
+  /** How many running transactions return values. `#window` is the limit. */
   #readingCount = 0
   #window = WINDOW.first
-  /** By index. */
+  /** For each transaction's index, whether its result line was written. */
   readonly #isAnswered: Uint8Array
   /** The lines that have not been sent. */
   #lines = new JsonWriter()
@@ -179,7 +179,9 @@ class JoinedTransactions implements StreamOwner {
     this.#end()
   }
 
-  /** Ends the answer if all is done. Otherwise begins what may begin, in a turn of the client. */
+  /**
+   * Ends the response if all transactions are done. Otherwise starts those that may begin, in the client's next turn.
+   */
   #goOn(): void {
     const exchange = this.#exchange
     if (exchange.settled || this.#isTurnDue) return
@@ -205,7 +207,7 @@ class JoinedTransactions implements StreamOwner {
     const nowMs = performance.now()
     for (const end = Math.min(transactions.length, this.#nextIndex + STEP_COUNT); this.#nextIndex < end;) {
       const index = this.#nextIndex++
-      // The request itself has been counted for the first one.
+      // The first transaction was already counted as the HTTP request.
       const excess = index === 0 ? undefined : this.#exchange.client.countRequest(nowMs)
       const transaction = excess === undefined ? parseTransaction(transactions[index], session) : new Refusal(excess)
       if (transaction instanceof Refusal) this.#writeError(index, transaction.detail)
@@ -226,7 +228,7 @@ class JoinedTransactions implements StreamOwner {
     if (leftMs <= 0 || !requests.take(client, 1)) return this.#writeError(index, requestsOverloaded)
     this.#runningCount++
     if (isReading) this.#readingCount++
-    // The node keeps a list of deadlines for each timeout, so most transactions get the one that was asked for.
+    // The node keeps a list of deadlines for each timeout, so most transactions get the requested timeout unchanged.
     const options =
       this.#options.timeoutMs - leftMs < COLLECT_MS ? this.#options : { ...this.#options, timeoutMs: leftMs }
     exchange.api.store.transact(

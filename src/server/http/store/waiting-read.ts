@@ -13,7 +13,7 @@ const HALF_CLOSED_MS_MAX = 1000
 /** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
 const WATCH_AGAIN_MS = 250
 /**
- * A key is read again this many ms after its end by this node's estimate of the time, which may be a little ahead of
+ * A key is read again this many ms after its expiry by this node's estimate of the time, which may be a little ahead of
  * the master's.
  */
 const END_MARGIN_MS = 20
@@ -23,7 +23,7 @@ export interface Wait {
   readonly key: Uint8Array
   readonly options: ReadOptions
   readonly waitMs: number
-  /** The revisions that are no news to the client. */
+  /** The revisions that the client already knows. */
   readonly known: Revisions
 }
 
@@ -41,16 +41,16 @@ function mayBeOlder(found: KvAnswer, known: Revisions): boolean {
 }
 
 /**
- * A read with `?wait=`: it is answered as soon as the key is at a revision that the client does not know, or else when
- * the time is over. Each answer comes from a read. The watch only says when to read again: once it has begun, since the
- * key may have changed just before, and at each change. The key is also read again when it ends, because a watch learns
- * of that up to two seconds later.
+ * A long poll (`?wait=`): it responds as soon as the key is at a revision that the client does not know, or else when
+ * it times out. Each response comes from a read. The watch only says when to read again: once it has begun, since the
+ * key may have changed just before, and at each change. The key is also read again when it expires, because a watch
+ * learns of that up to two seconds later.
  */
 export class WaitingRead {
   readonly #exchange: BaseExchange
   readonly #wait: Wait
   readonly #answer: AnswerCallback
-  /** What the newest read found, if that was no news. */
+  /** The result of the latest read, if the client already knows its revision. */
   #found: KvAnswer | undefined
   #isReading = false
   /** Whether the key may have changed since the read in progress began. */
@@ -127,7 +127,7 @@ export class WaitingRead {
     )
   }
 
-  /** If the estimate is wrong, the read comes too early or too late, and the watch tells of the end. */
+  /** Schedules a read at the key's expiry. If the time estimate is wrong, the watch still reports the expiry. */
   #readAtEnd(expiresAtMs = Infinity): void {
     clearTimeout(this.#endTimer)
     const { timeMs } = this.#exchange.shared.options

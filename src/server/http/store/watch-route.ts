@@ -26,11 +26,11 @@ import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision }
  * the other fields.
  */
 const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024
-/** The position that asks for `reset` and the present state. */
+/** The position that requests `reset` and the present state. */
 const START = 'start'
 /**
- * A comment, which clients ignore. Between `reset` and `current` no mark can come, and clients and proxies give up on a
- * silent connection.
+ * An SSE comment, which clients ignore. Between `reset` and `current` no mark can come, and clients and proxies time
+ * out a silent connection.
  */
 const SIGN_OF_LIFE = ': resetting\n'
 
@@ -174,7 +174,7 @@ function targetsOf({
 /** One watch, from its request to its end. It does not keep the request, which would keep the whole form in memory. */
 class EventStream implements WatchReader, StreamOwner {
   readonly #exchange: Exchange
-  /** Undefined until the first event. Until then, an error is an ordinary answer. */
+  /** Undefined until the first event. Until then, an error is an ordinary response. */
   #stream: AnswerStream | undefined
   #watch: WatchHandle | undefined
   /** The position from which the client can continue. */

@@ -31,12 +31,12 @@ export function databaseNumber(arg: Buffer | undefined): number {
   return Number(number)
 }
 
-/** By name: the least and the most arguments after it, and what it does with them. */
+/** For each subcommand name: its minimum and maximum argument count, and its handler. */
 export type Subcommands = Readonly<
   Record<string, readonly [countMin: number, countMax: number, reply: (args: Args, context: Context) => Reply]>
 >
 
-/** The `reply` of a command whose first argument says what it does. */
+/** Builds the `reply` function of a command whose first argument is a subcommand. */
 export function subcommands(
   command: string,
   known: Subcommands,

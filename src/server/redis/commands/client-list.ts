@@ -14,7 +14,7 @@ import type { Args, Context, Exclusive } from './command.js'
  */
 const IDS_PER_NODE = 1e12
 
-/** A connection, with or without a name. */
+/** Describes a connection for `CLIENT LIST`, whether it has a name or not. */
 export function clientOf(session: Session, nowMs = performance.now()): NamedClient {
   const { id, address, name, sinceMs, inputMs, database, queued, protocol, library, principal } = session
   const { names, isEmpty, outbox } = session.subscriptions
@@ -33,7 +33,7 @@ export function clientOf(session: Session, nowMs = performance.now()): NamedClie
   }
 }
 
-/** The fields of a line, without its end. A client without a token is the user `default`. */
+/** Formats one line of `CLIENT LIST`, without the line break. A client without a token is the user `default`. */
 export const fieldsOf = ({ id, address, name, details, user }: NamedClient): string =>
   `id=${id} addr=${address} name=${name} ${details} user=${user.startsWith('(') ? 'default' : user}`
 

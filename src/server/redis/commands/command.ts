@@ -16,15 +16,19 @@ export interface Context {
   readonly session: Session
   readonly server: ServerState
   /**
-   * Whether the command is part of a transaction, which has just been committed. The connection may have gone on since.
+   * Whether the command is part of a transaction, which has just been committed. The connection may have processed
+   * further commands since.
    */
   readonly isQueued?: true
 }
 
-/** A command that is carried out alone: after all earlier ones of its connection, and before all later ones. */
+/** A command that executes exclusively: after all earlier ones of its connection, and before all later ones. */
 export interface Exclusive extends Context {
   readonly store: PatientStore
-  /** The connection's when the command was sent. One that a script calls may run after a later `SELECT`. */
+  /**
+   * The database that was selected when the command was sent. A command that a script calls may run after a later
+   * `SELECT`.
+   */
   readonly database: number
   /** Counts bytes of a reply that is being gathered. @returns the error, if there is no capacity for them */
   reserve(bytes: number): ErrorReply | undefined
@@ -36,7 +40,7 @@ export interface Exclusive extends Context {
 interface Description {
   /** In lower case. */
   readonly name: string
-  /** As Redis counts: with the name, and negative for "at least". */
+  /** The argument count as in Redis: including the name, and negative for "at least". */
   readonly arity: number
   /** The arguments, as `redis-cli` shows them while one types. */
   readonly syntax: string
@@ -46,8 +50,8 @@ interface Description {
    */
   readonly keys?: readonly [first: number, last: number, step: number]
   /**
-   * For an administrative command: what it asks for, in words for the audit log. The dispatcher logs its refusals, and
-   * the command its outcome.
+   * Describes an administrative command for the audit log. The dispatcher logs rejections, and the command logs its
+   * outcome.
    */
   readonly act?: (args: Args, database: number) => string | undefined
 }
@@ -62,15 +66,18 @@ export type Command = Description &
         action(args: Args, context: Context): Action
       }
     /**
-     * Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction, and
-     * nor can one whose reply is costly: `EXEC` makes all its replies at once.
+     * A local command needs nothing from the store. One that changes the meaning of later commands cannot be part of a
+     * transaction, and nor can one whose reply is costly: `EXEC` makes all its replies at once.
      */
     | {
         readonly kind: 'local'
         readonly need: Need
         readonly changesConnection?: true
         readonly isCostly?: (args: Args) => boolean
-        /** For a subcommand that has to wait: what carries it out like an `exclusive` command. Not in a transaction. */
+        /**
+         * Returns the handler of a subcommand that has to wait, and so runs like an `exclusive` command. Not used in a
+         * transaction.
+         */
         readonly alone?: (args: Args) => ((args: Args, exclusive: Exclusive) => void) | undefined
         reply(args: Args, context: Context): Reply
       }
@@ -80,9 +87,9 @@ export type Command = Description &
         readonly isWrite: boolean
         run(args: Args, exclusive: Exclusive): void
       }
-    /** Is carried out after the earlier commands of its connection, and holds up no later one. */
+    /** Executes after the earlier commands of its connection, and blocks no later one. */
     | { readonly kind: 'publish'; readonly need: Need; publication(args: Args): Publication }
-    /** Is carried out at once, also between `MULTI` and `EXEC`. */
+    /** Executes immediately, even between `MULTI` and `EXEC`. */
     | { readonly kind: 'control'; readonly need: Need; reply(args: Args, context: Context): Reply }
     | { readonly kind: 'exec'; readonly need: Need }
   )

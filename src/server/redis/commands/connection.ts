@@ -21,7 +21,7 @@ const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disa
  * Takes a token as the password. A client that is admitted without one may still be configured with some password. It
  * gets what Redis does without a password: the user `default` gets in with any, and there is no other. With a client
  * certificate, so does the user that it names. Such a password does not replace a token. If this throws, the dispatcher
- * ends the connection's rights.
+ * revokes the connection's permissions.
  */
 function authenticate(
   user: Buffer | undefined,
@@ -145,7 +145,7 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     if (session.isInSubscribedMode) return ['pong', copies(args)[0] ?? '']
     return args.length === 0 ? PONG : required(copies(args)[0])
   }),
-  // As for PING, a copy keeps no other input alive while it waits.
+  // As for PING, the argument is copied, so that the queued reply does not retain the input buffer.
   local('ECHO message', 2, 'Answers the message', anyToken, (args) => required(copies(args)[0])),
   control('QUIT', -1, 'Closes the connection', 'nothing', (_args, { session }) => {
     session.isEnding = true
@@ -156,8 +156,8 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     return status('RESET')
   }),
   {
-    // It needs no token, because a refusal would close the connection. ioredis 6 then connects again and again, and
-    // never shows why its `HELLO` failed.
+    // This command needs no token, because a rejection would close the connection. ioredis 6 then connects again and
+    // again, and never shows why its `HELLO` failed.
     ...local(
       'SELECT index',
       2,

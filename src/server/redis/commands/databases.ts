@@ -48,8 +48,8 @@ function page(
 }
 
 /**
- * The store's scans show a key for up to two seconds after its end. Redis' do not, and keyv's iterator throws if a
- * listed key has no value. So the keys that have ended by this node's time are read, one by one: the master decides,
+ * The store's scans show a key for up to two seconds after its expiry. Redis' do not, and keyv's iterator throws if a
+ * listed key has no value. So the keys that have expired by this node's time are read, one by one: the master decides,
  * and a wrong clock here hides nothing.
  */
 function withoutEnded(
@@ -118,7 +118,7 @@ function scan(args: Args, command: Exclusive): void {
   const glob = globOf(pattern)
   const ask = (): void => {
     page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next, bounds) => {
-      if (next === '0') ask() // the page got nowhere, and a client would take this cursor for the end
+      if (next === '0') ask() // the scan made no progress, and a client would take cursor 0 for the end
       else
         match(command, keys.filter(isWanted), glob, (found, expiries) => {
           command.listed?.({
@@ -146,7 +146,7 @@ function allKeys(args: Args, command: Exclusive): void {
         const refusal = command.reserve(found.add(more))
         if (refusal !== undefined) return command.done(refusal)
         if (command.listed !== undefined) expiries.push(...moreExpiries)
-        // A client that has gone needs no more, but its script must not get half a listing.
+        // A disconnected client needs no further pages, but its script must not get a partial listing.
         const isNeeded = command.listed !== undefined || command.server.sessions.has(command.session)
         if (next !== undefined && isNeeded) return ask(next)
         command.listed?.({ pattern: latin1(pattern), type: undefined, after: '', last: undefined, expiries })

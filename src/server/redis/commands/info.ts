@@ -1,4 +1,4 @@
-/** `INFO`: Redis' own sections, as far as they have a meaning here, and on request the figures of `/metrics`. */
+/** `INFO`: Redis' own sections, as far as they have a meaning here, and on request the metrics of `/metrics`. */
 import { INFO_SECTIONS } from '../../metrics/index.js'
 import type { InfoSection, Readings } from '../../metrics/index.js'
 import { TextReply } from '../resp/outgoing.js'
@@ -48,7 +48,8 @@ function defaultSections(
       maxmemory: 0,
       maxmemory_policy: 'noeviction'
     },
-    // ioredis waits while it reads this, and asks again. A draining node still serves the clients that know no other.
+    // ioredis polls `INFO` for as long as this section reports loading. A draining node still serves clients that know
+    // no other node.
     Persistence: {
       ...(status?.ready === true || server.isDraining ? { loading: 0 } : { loading: 1, loading_eta_seconds: 1 }),
       aof_enabled: 1,

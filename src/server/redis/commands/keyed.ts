@@ -1,4 +1,4 @@
-/** Makes actions of the commands on keys. What they mean is in `src/core/programs/commands`. */
+/** Converts commands on keys to actions. Their semantics are in `src/core/programs/commands`. */
 import { bytesOf, OK } from '../../../core/programs/index.js'
 import type { Command as Row } from '../../../core/programs/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
@@ -19,7 +19,7 @@ const deleting = (key: Buffer): Action => plainAction({ op: 'delete', key })
 const setting = (key: Buffer, value: Buffer): Action => plainAction({ op: 'set', key, value })
 const onKey = (key: Buffer, isWrite: boolean, command: Words): Action => ({ keys: [key], isWrite, command })
 
-/** For a command with several keys. Undefined if it makes no sense key by key. */
+/** Describes how to split a multi-key command into one action per key. Undefined if it cannot be split. */
 function spreadOf(name: string, args: Args, words: Words, keyCount: number): Spread | undefined {
   const arg = (at: number): Buffer => args[at] as Buffer
   switch (name) {

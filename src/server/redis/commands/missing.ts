@@ -1,4 +1,4 @@
-/** The commands of Redis that are not here. */
+/** The Redis commands that GoKeyDB does not implement. */
 import { shown, SHOWN_BYTES_MAX, word } from './arguments.js'
 import type { Args } from './command.js'
 
@@ -37,7 +37,7 @@ export const unknownCommandPrefix = (name: Buffer | undefined): string =>
 
 export const isMissingCommand = (name: string): boolean => featureByName.has(name)
 
-/** What to say after the error for an unknown command. Empty if Redis does not have it either. */
+/** The hint to append to the error for an unknown command. Empty if Redis does not have it either. */
 export function missingFeature(name: Buffer | undefined): string {
   const feature = featureByName.get(word(name))
   return feature === undefined ? '' : `(GoKeyDB has no ${feature})`

@@ -1,6 +1,6 @@
 /**
- * What a client needs for a command. Each command that is not `keyed` declares one of these, or it does not compile. A
- * `keyed` one needs the right to read all its keys, or to write them all if it writes any.
+ * The permissions that a client needs for a command. Each command that is not `keyed` declares one of these, or it does
+ * not compile. A `keyed` one needs permission to read all its keys, or to write them all if it writes any.
  */
 import type { Principal, Right } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'

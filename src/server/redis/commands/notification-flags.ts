@@ -30,7 +30,7 @@ function flagsText(flags: ReadonlySet<string>): string {
 
 /**
  * The setting concerns all subscribers of the node, so only an administrator changes it. Another client gets `OK` if
- * the events that it asks for are on already: libraries set it at their start, and fail after an error.
+ * the events that it requests are on already: libraries set it at their start, and fail after an error.
  */
 export function configSet(args: Args, { server, session }: Context): Reply {
   if (args.length % 2 !== 0) throw new CommandError(SYNTAX)

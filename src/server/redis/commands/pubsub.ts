@@ -25,7 +25,7 @@ const PLURALS: Readonly<Record<TopicKind, string>> = {
   shard: 'shard channels'
 }
 
-/** The right for the first `count` arguments. */
+/** Requires a permission for the topics in the first `count` arguments. */
 const topics =
   (right: Right, kind: TopicKind, count = Infinity): Exclude<Need, 'nothing'> =>
   (principal, names) => {

@@ -32,7 +32,7 @@ export function scriptAction(row: Row, [first, ...args]: Args, { server, session
   }
 }
 
-/** Outside a transaction, a script that does not compile is refused. */
+/** Outside a transaction, a script that does not compile is rejected. */
 function load([, given]: Args, command: Exclusive): void {
   const { options, scripts } = command.server
   const text = required(given)
@@ -71,7 +71,7 @@ export const SCRIPT_COMMANDS: readonly Command[] = [
             return OK
           }
         ],
-        // A script that runs too long ends by itself.
+        // There is never a script to kill: one that runs too long is aborted automatically.
         kill: [0, 0, () => NOT_BUSY]
       })
     ),

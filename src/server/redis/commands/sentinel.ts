@@ -12,7 +12,7 @@ import { exclusive, local } from './command.js'
 import type { Args, Command, Context, Exclusive } from './command.js'
 import { anyToken } from './needs.js'
 
-/** Clients need only a few, and some connect to all that they are told. */
+/** The most sentinels that are listed. Clients need only a few, and some connect to every one. */
 const SENTINEL_COUNT_MAX = 16
 /** The name in the examples of Redis and of most clients. */
 const USUAL_NAME = 'mymaster'
@@ -33,7 +33,7 @@ function answer(args: Args, context: Context, { self, ready, unseen, place }: Ou
     })
   const own = { ...addresses.own, peer: self?.peer ?? '' }
   const sentinels = reachable(ready).slice(0, SENTINEL_COUNT_MAX)
-  // Any of the unseen members may be dead, so a client that asks again is told another.
+  // Any unreachable member may be dead, so they are named in rotation and a client that retries gets another.
   const guess = (nodes: NamedNode[]): NamedNode | undefined => nodes[server.guessCount++ % nodes.length]
   const master = (): NamedNode | undefined =>
     place === 'unseen' ? guess(reachable(unseen)) : place === 'ready' ? (sentinels[0] ?? own) : own
@@ -47,7 +47,7 @@ function answer(args: Args, context: Context, { self, ready, unseen, place }: Ou
       quorum: '1'
     })
 
-  // Without a master, each client gets the reply after which it asks its next sentinel.
+  // Without a master, each client gets the reply after which it tries its next sentinel.
   return subcommands('sentinel', {
     'get-master-addr-by-name': [
       1,
@@ -66,7 +66,7 @@ function answer(args: Args, context: Context, { self, ready, unseen, place }: Ou
         return describeMaster(shown(name), node)
       }
     ],
-    // redis-py looks for its name in this list, and sends it nowhere.
+    // redis-py searches this list for its configured master name, which it never sends.
     masters: [
       0,
       0,

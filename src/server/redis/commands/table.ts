@@ -15,7 +15,7 @@ import { SENTINEL_COMMANDS } from './sentinel.js'
 import { SERVER_COMMANDS } from './server.js'
 import { TRANSACTION_COMMANDS } from './transactions.js'
 
-/** More names than this in one `COMMAND INFO` or `COMMAND DOCS` are refused. Redis has fewer commands. */
+/** More names than this in one `COMMAND INFO` or `COMMAND DOCS` are rejected. Redis has fewer commands. */
 const ASKED_COUNT_MAX = 512
 
 const describing = subcommands('command', {
@@ -49,7 +49,7 @@ const COMMAND: Command = {
   isCostly: ([subcommand]) => word(subcommand) !== 'count'
 }
 
-/** By the names that Redis has for its groups. */
+/** Commands by the name of their Redis command group. */
 const OWN_GROUPS: Readonly<Record<string, readonly Command[]>> = {
   generic: DATABASE_COMMANDS,
   transactions: TRANSACTION_COMMANDS,

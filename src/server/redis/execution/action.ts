@@ -1,4 +1,4 @@
-/** A command on keys, ready for the store. `batch.ts` carries it out. */
+/** A command on keys, ready for the store. `batch.ts` executes it. */
 import { tagOf } from '../../../core/placement/index.js'
 import { givenValueBytes, wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, Operation, ProgramStep, ScriptRights, Words } from '../../../../protocols/kv/index.js'
@@ -9,22 +9,22 @@ import { latin1 } from '../resp/reply-writer.js'
 export type Plain = Operation & { readonly op: 'get' | 'set' | 'delete' }
 
 export interface Action {
-  /** All keys that it may touch, but for those that a script finds itself. */
+  /** All keys that the action may access, except those that a script computes itself. */
   readonly keys: readonly Uint8Array[]
   readonly isWrite: boolean
   readonly command: Words | Plain
-  /** What `EVALSHA` runs, and with which rights. */
+  /** What `EVALSHA` runs, and with which permissions. */
   readonly script?: { readonly sum: string; readonly text: ByteString; readonly rights: ScriptRights | undefined }
-  /** How the command is done key by key, if it cannot be atomic. Without this, such a command is refused. */
+  /** How the command is done key by key, if it cannot be atomic. Without this, such a command is rejected. */
   readonly spread?: Spread | undefined
 }
 
 export interface Spread {
-  /** The action for the key at this place in `keys`. */
+  /** The action for the key at this index in `keys`. */
   part(at: number): Action
   /** @param replies one for each part, and none is an error */
   merge(replies: readonly Reply[]): Reply
-  /** Whether it stays atomic in a database above 0, however many keys it has. */
+  /** Whether the command stays atomic in a database above 0, however many keys it has. */
   readonly isOnlyForDatabase0?: boolean
 }
 
@@ -34,7 +34,7 @@ export const isPlain = (command: Action['command']): command is Plain => !Array.
 
 const WRITES_THAT_FETCH = /pop|move$|^(?:get|eval|sort)/
 
-/** Whether its reply may be large. `SET` may have the option `GET`. */
+/** Whether the action's reply may be large. `SET` may have the option `GET`. */
 export function fetches({ isWrite, command }: Action): boolean {
   if (!isWrite || isPlain(command)) return !isWrite
   const name = command[0] as string
@@ -47,7 +47,7 @@ export function wordsOf({ command }: Action): Words {
   return command.op === 'set' ? ['set', key, latin1(command.value)] : [command.op === 'get' ? 'get' : 'del', key]
 }
 
-/** About the bytes that are sent for it. The text of a script seldom is. */
+/** The approximate size of the action on the wire. A script's text is not counted, because it is rarely sent. */
 export const actionBytes = ({ command }: Action): number =>
   isPlain(command) ? givenValueBytes(command) : wordsBytes(command)
 

@@ -1,4 +1,4 @@
-/** Carries out jobs on keys of one bucket with one call of the store (`../DESIGN.md`, "From commands to programs"). */
+/** Executes jobs on keys of one bucket with one call of the store (`../DESIGN.md`, "From commands to programs"). */
 import { keyText } from '../../../base/index.js'
 import { OK } from '../../../core/programs/index.js'
 import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
@@ -19,31 +19,31 @@ import type { PatientStore } from './patient-store.js'
 
 /** One command, or all that an `EXEC` has queued. */
 export interface Job {
-  /** That of its client. The jobs of a batch have the same, and the same protocol. */
+  /** The store of the job's client. All jobs of a batch have the same store and the same protocol. */
   readonly store: PatientStore
   readonly protocol: Protocol
   readonly actions: readonly Action[]
   /** Only for an `EXEC`, whose reply has one element for each action: the checks of `WATCH`. */
   readonly watched: readonly StepCheck[] | undefined
-  /** The place of its command among those of the connection. */
+  /** The sequence number of the job's command within its connection. */
   readonly order: number
   /** When its command was read, by `performance.now()`. */
   readonly sinceMs: number
   /** The first key that its script has touched, if it names none. */
   foundKey?: Uint8Array | undefined
-  /** What its scripts have asked of this node. */
+  /** The replies to the commands that this node has run for the job's scripts. */
   answers?: ProgramStep['answers'] | undefined
-  /** How often those replies have become unusable. */
+  /** How often the replies in `answers` became stale and had to be fetched again. */
   relistCount?: number | undefined
-  /** What its scripts have published. Set before `done` is called. */
+  /** The messages that the job's scripts have published. Set before `done` is called. */
   messages?: ProgramMessage[] | undefined
-  /** Whether it is an `EXEC` with a `PUBLISH`. */
+  /** Whether the job is an `EXEC` with a `PUBLISH`. */
   readonly hasMessages?: boolean
   done(reply: Reply): void
 }
 
 export type Outcome =
-  /** For the first jobs. If not for all, the others have changed nothing, and `stop` says why. */
+  /** Replies for a prefix of the jobs. Any remaining jobs have changed nothing, and `stop` says why. */
   | {
       readonly kind: 'replies'
       readonly replies: readonly Reply[]
@@ -77,7 +77,7 @@ export const stepOf = (database: number, job: Job): ProgramStep => ({
 })
 
 /**
- * One attempt. `done` is called once.
+ * Makes one attempt to execute a batch. `done` is called once.
  * @param isOrdered see `ProgramRequest.isOrdered`
  */
 export function runBatch(
@@ -156,7 +156,7 @@ function ran(jobCount: number, answer: ProgramAnswer): Outcome {
 }
 
 function failed(jobCount: number, { detail }: Failed): Outcome {
-  // Deletes pass a full disk, and a lost value concerns only the commands that read it.
+  // Deletes succeed on a full disk, and a lost value concerns only the commands that read it.
   const maySpareSome = detail.code === 'batch_too_large' || detail.code === 'disk_full' || detail.code === 'value_lost'
   return maySpareSome && jobCount > 1
     ? { kind: 'fewer', count: jobCount >> 1 }

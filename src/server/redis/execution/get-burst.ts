@@ -13,23 +13,23 @@ export const BURST_COUNT_MAX = 256
  */
 export const BURST_BYTES_MAX = 128 * 1024
 /**
- * The connection's later commands wait for a burst. So after this many ms, the keys of a partition that does not answer
- * are left to the lanes.
+ * The connection's later commands wait for a burst. So after this many ms, the keys of a partition that does not
+ * respond are left to the lanes.
  */
 const BURST_MS_MAX = 100
 
 /** The connection of a burst. */
 export interface BurstHost<Get> {
   readonly budget: ReplyBudget
-  /** Makes the command that has stood for `count` `GET`s the first of as many commands. */
+  /** Splits the command that represents `count` `GET`s into that many commands, of which it becomes the first. */
   divide(whole: Get, count: number): readonly Get[]
-  /** Carries out a `GET` the usual way. It is called in their order. */
+  /** Executes one `GET` through the lanes. Called in command order. */
   fallBack(get: Get, key: Buffer, database: number): void
   ended(): void
 }
 
 /**
- * The short way for a run of `GET`s while nothing else of their connection is under way: one call of
+ * The fast path for a run of `GET`s while nothing else of their connection is in flight: one call of
  * `NodeApi.getNearby`. If that reads all keys, the whole run is one command with one reply. Otherwise it is divided
  * into its `GET`s.
  */

@@ -11,13 +11,13 @@ import type { Attempt, Job, Outcome } from './batch.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
 
-/** No job is added to a batch that would have more bytes with it. */
+/** The size in bytes beyond which no further job is added to a batch. */
 const BATCH_BYTES_MAX = 256 * 1024
 /** With fewer jobs to choose from, reads and writes get batches of their own, so that the replies are not logged. */
 const MIXED_COUNT_MIN = 8
 /** Reads that bring no more bytes than this let the next batch be larger. */
 const SMALL_REPLIES_BYTES = 8 * 1024
-/** How many commands a job's scripts may ask of this node. They run again from their start for each. */
+/** How many commands this node runs for a job's scripts at most. The scripts restart from the beginning for each. */
 const ANSWER_COUNT_MAX = 64
 /** A job's listings are made again at most this often: after a failover, a clear, or very many writes. */
 const RELIST_COUNT_MAX = 8
@@ -58,8 +58,8 @@ export interface LaneHost {
 }
 
 /**
- * Jobs on keys of one bucket that take effect in their order. One batch is under way at a time, and all that has
- * gathered meanwhile forms the next.
+ * Jobs on keys of one bucket that take effect in their order. One batch is in flight at a time, and the jobs queued
+ * meanwhile form the next.
  */
 export class Lane {
   readonly database: number
@@ -99,8 +99,8 @@ export class Lane {
   }
 
   /**
-   * Goes on after a failure in this bucket. If the cluster is the cause, the jobs that are overdue fail too: otherwise
-   * each batch would wait for its own timeout in turn.
+   * Continues after a failure in this bucket. If the cluster is the cause, the jobs that are overdue fail too:
+   * otherwise each batch would wait for its own timeout in turn.
    * @param count how many of the lane's jobs it is the reply to
    */
   resumeAfter(failure: ErrorReply, count: number): void {
@@ -172,7 +172,7 @@ export class Lane {
     this.resume(jobs.length)
   }
 
-  /** Goes on with the first job, at which a program has stopped. */
+  /** Continues with the first job, at which a program has stopped. */
   #stopped(job: WholeJob, stop: ProgramStop): void {
     const { jobHost } = this.#host
     if (stop.kind === 'key') {

@@ -42,8 +42,8 @@ export class Lanes implements LaneHost {
   }
 
   /**
-   * Queues a job, or answers it with an error. New lanes wait for `start`, so that commands that arrive together form
-   * one batch.
+   * Queues a job, or fails it with an error. New lanes wait for `start`, so that commands that arrive together form one
+   * batch.
    */
   add(database: number, job: WholeJob): void {
     const action = job.watched === undefined ? (job.actions[0] as Action) : undefined
@@ -69,7 +69,7 @@ export class Lanes implements LaneHost {
     this.#unstarted.push(lane)
   }
 
-  /** A command on this key has woken blocked ones outside the lanes. */
+  /** Records that a command on this key, run outside the lanes, has woken blocked commands. */
   offered(database: number, key: Uint8Array | undefined): void {
     this.#offer(laneId(database, key))
   }

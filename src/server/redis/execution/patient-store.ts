@@ -21,7 +21,7 @@ import { CLIENT_LEFT } from '../errors.js'
 import type { RedisNode } from '../options.js'
 import type { Presence } from './presence.js'
 
-/** A refused call is repeated after this many ms, and then after twice as many each time, up to the maximum. */
+/** A rejected call is retried after this many ms, and then after twice as many each time, up to the maximum. */
 const RETRY_MS = { first: 10, max: 200 }
 const NO_REVISION = toRevision(0)
 const SET_RESULTS: readonly OperationResult[] = [{ kind: 'set', created: false }]
@@ -36,7 +36,7 @@ type Send<Request, Answer> = (request: Request, options: Options, answer: (answe
 
 /**
  * The node's store, as the Redis port calls it for one client. Redis clients hand every error to the application, and
- * have no notion of "retry after". So a call that the node refuses because it is starting or overloaded is repeated
+ * have no notion of "retry after". So a call that the node rejects because it is starting or overloaded is retried
  * here, until the timeout has passed.
  */
 export class PatientStore {
@@ -60,7 +60,7 @@ export class PatientStore {
     return this.#options.requester
   }
 
-  /** The cluster's time, in ms since 1970. */
+  /** The cluster's time, as Unix time in ms. */
   timeMs(): number {
     return this.#node.timeMs()
   }
@@ -121,8 +121,8 @@ export class PatientStore {
   }
 
   /**
-   * A plain get, set or delete takes the node's short way. Its answer has no use for the revision, nor for whether the
-   * key is new. That way fails for a collection, so `WATCH` avoids it with `continue`.
+   * A plain get, set or delete takes the node's fast path, since its reply needs neither the revision nor whether the
+   * key is new. The fast path fails for a collection, so `WATCH` avoids it with `continue`.
    */
   readonly #transact: Send<Transaction, TransactionAnswer> = (transaction, options, answer) => {
     if (this.presence.isAbandoned && !isReadOnly(transaction)) return drop(answer)
@@ -161,7 +161,7 @@ export class PatientStore {
       const nowMs = performance.now()
       const waitedMs = nowMs - (refusedAtMs ?? nowMs)
       if (waitedMs >= this.timeoutMs || this.presence.isAbandoned) return answer(given)
-      // In whole seconds, because the gateway keeps one list for each timeout in use.
+      // Reduced in steps of one second, because the gateway keeps one list for each timeout in use.
       const timeoutMs = this.timeoutMs - 1000 * Math.floor(waitedMs / 1000)
       setTimeout(
         () => {
@@ -175,7 +175,10 @@ export class PatientStore {
 
 const isFailed = (answer: { readonly kind: string }): answer is Failed => answer.kind === 'failed'
 
-/** Not at once, or a lane with many such writes would call itself for each. */
+/**
+ * Fails a write whose client has left. Calls back asynchronously, or a lane with many such writes would recurse for
+ * each.
+ */
 function drop(answer: (answer: Failed) => void): void {
   setImmediate(answer, { kind: 'failed', detail: CLIENT_LEFT })
 }

@@ -2,13 +2,13 @@ import { Semaphore } from '../../../base/index.js'
 import type { Waiter } from '../../../base/index.js'
 import type { Attempt } from './batch.js'
 
-/** The reads of one connection that are under way are expected to bring at most this many bytes. */
+/** The reads of one connection that are in flight are expected to bring at most this many bytes. */
 const WINDOW_BYTES = 4 * 1024 * 1024
-/** What a read is expected to bring until one has ended. So 16 begin at once. */
+/** The assumed size of a reply until the first read completes. It lets 16 reads begin at once. */
 const FIRST_GUESS_BYTES = WINDOW_BYTES / 16
 
 /**
- * Limits how many reads of one connection are under way. If a pipeline asked for hundreds of large values at once, they
+ * Limits how many reads of one connection are in flight. If a pipeline requested hundreds of large values at once, they
  * would fill the connections between the nodes, and all would miss their deadline together. Sizes are guessed from the
  * last replies, and a few small ones open the window wide. Writes that return stored data, such as pops, count as
  * reads.
@@ -18,7 +18,7 @@ export class ReadWindow {
   #guessBytes = FIRST_GUESS_BYTES
   readonly #window = new Semaphore(() => this.#underWay.size * this.#guessBytes < WINDOW_BYTES)
 
-  /** Whether the read may begin. If so, `ended` must follow. If not, the reader is resumed later, and asks again. */
+  /** Whether the read may begin. If so, `ended` must follow. If not, the reader is resumed later, and retries. */
   enters(reader: Waiter): boolean {
     if (this.#window.fits(0)) this.#underWay.add(reader)
     else this.#window.acquire(0, reader)
@@ -26,8 +26,8 @@ export class ReadWindow {
   }
 
   /**
-   * Ignores a reader that has not entered. A failure opens the window: the others must not wait for their timeouts a
-   * few at a time.
+   * Releases a reader's share of the window. Ignores a reader that has not entered. A failure opens the window: the
+   * others must not wait for their timeouts a few at a time.
    */
   ended(reader: Waiter, { outcome, fetchedBytes }: Attempt): void {
     if (!this.#underWay.delete(reader)) return
@@ -36,7 +36,7 @@ export class ReadWindow {
     this.#window.wake()
   }
 
-  /** The connection has nothing left to do. Its next pipeline may be about other values. */
+  /** Resets the size estimate when the connection is idle, because its next pipeline may read other values. */
   forget(): void {
     this.#guessBytes = FIRST_GUESS_BYTES
   }

@@ -4,11 +4,11 @@ import type { Budget } from '../../../ports/index.js'
 
 /** Each connection may hold this many bytes of replies, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
-/** A reply of up to this size is always kept. Its command has been counted with more. */
+/** A reply of up to this size is always kept. Its command was already charged more than that. */
 const SMALL_REPLY_BYTES = 256
 /**
- * Up to this share of the limit, any read goes on. Up to the second, each connection's oldest does, if its client has
- * read all before it.
+ * Below this share of the limit, any read may proceed. Below the second share, only each connection's oldest read may,
+ * if its client has read all earlier replies.
  */
 const ANY_SHARE = 1 / 2
 const OLDEST_SHARE = 3 / 4
@@ -33,7 +33,7 @@ export interface ReplyOrder {
  * which nothing would ever be released.
  */
 export class ReplyBudget {
-  /** Of all connections. */
+  /** The reply budget that all connections share. */
   readonly #shared: Budget
   readonly #slot: Slot
   readonly #waitMsMax: number
@@ -45,7 +45,7 @@ export class ReplyBudget {
     readonly waiter: Waiter
     readonly sinceMs: number
   }> = []
-  /** The place of the last command that has waited for too long. */
+  /** The sequence number of the last command that has waited for too long. */
   #overdueOrder = -1
   /** The bytes that are set aside for reads that are being done again. */
   readonly #promised = new Map<Waiter, number>()
@@ -78,8 +78,8 @@ export class ReplyBudget {
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
       return true
     if (this.#shared.hasReserve(this.#slot.client, bytes)) return true
-    // A reply of many parts must not wait for bytes that it holds itself. It goes on until `canKeep` refuses a part. A
-    // few small replies do not count as such.
+    // A reply of many parts must not wait for bytes that it holds itself. It continues until `canKeep` rejects a part.
+    // A few small replies do not count as such.
     return (
       this.#replies.isNext(order) &&
       (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)
@@ -97,7 +97,7 @@ export class ReplyBudget {
   }
 
   /**
-   * Whether a reply that `canKeep` has refused at this size is itself the cause, so that a retry would fail too. Other
+   * Whether a reply that `canKeep` has rejected at this size is itself the cause, so that a retry would fail too. Other
    * connections nearly always hold something, so the threshold is below the limit.
    */
   isTooLarge(heldBytes: number): boolean {
@@ -122,7 +122,7 @@ export class ReplyBudget {
     this.#promised.delete(waiter)
   }
 
-  /** To be called when replies have left. Resumes the reads that fit now, oldest first. */
+  /** To be called when replies have been sent. Resumes the reads that fit now, oldest first. */
   wake(): void {
     if (this.#waiting.length === 0) return
     const waiting = this.#waiting.sort((a, b) => a.order - b.order)
@@ -139,12 +139,12 @@ export class ReplyBudget {
     }
   }
 
-  /** Whether this read was resumed, and so has its bytes. */
+  /** Whether this read was resumed, and so has its bytes reserved. */
   isPromised(waiter: Waiter): boolean {
     return this.#promised.has(waiter)
   }
 
-  /** The client is gone. Its commands go on, and their replies are dropped at once. */
+  /** The client is gone. Its commands continue, and their replies are dropped at once. */
   close(): void {
     this.#isClosed = true
     this.wake()

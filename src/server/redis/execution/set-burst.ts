@@ -23,7 +23,7 @@ export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefine
     if (!isTextKey(key)) return undefined
     const bucket = bucketOf(key)
     const other = buckets.indexOf(bucket)
-    // A third key in one bucket is rare. Giving up there spares comparing each key with each.
+    // A third key in one bucket is rare. Bailing out then avoids comparing all pairs of keys.
     if (other >= 0 && (buckets.includes(bucket, other + 1) || shareTag(key, keys[other] as Buffer))) return undefined
     buckets.push(bucket)
   }
@@ -33,7 +33,7 @@ export function independentBuckets(keys: readonly Buffer[]): Bucket[] | undefine
 const shareTag = (a: Buffer, b: Buffer): boolean => Buffer.compare(tagOf(a) ?? a, tagOf(b) ?? b) === 0
 
 /**
- * The short way for a run of plain `SET`s while nothing else of their connection is under way: each is one call of
+ * The fast path for a run of plain `SET`s while nothing else of their connection is in flight: each is one call of
  * `NodeApi.write`, without an action, a lane or a batch. A later command waits only for the `SET`s in its bucket, as it
  * would in their lane.
  */

@@ -11,7 +11,7 @@ export interface WholeJob extends Job {
   keep(part: Reply): Reply
 }
 
-/** The most keys of one command that are under way at a time. */
+/** The most keys of one command that are in flight at a time. */
 export const WINDOW_KEY_COUNT = 1024
 
 /**

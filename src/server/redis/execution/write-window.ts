@@ -1,7 +1,7 @@
 /**
- * Limits the writes that are under way to what the cluster can finish well before their deadline. That begins only when
- * the store is called, so a write that waits here loses nothing. Writes are measured by their cost, which is about the
- * number of their keys.
+ * Limits the writes that are in flight to what the cluster can finish well before their deadline. The deadline starts
+ * only when the store is called, so a write that waits here loses nothing. Writes are measured by their cost, which is
+ * about the number of their keys.
  */
 import { Semaphore } from '../../../base/index.js'
 import type { Waiter } from '../../../base/index.js'
@@ -10,7 +10,7 @@ import { isTransient } from '../errors.js'
 import { actionBytes } from './action.js'
 import type { Job, Outcome } from './batch.js'
 
-/** The limit at first, and the lowest. */
+/** The initial and minimum limit on the cost of writes in flight. */
 const COST_MIN = 128
 /** This many bytes of values cost as much as a key. */
 const BYTES_PER_COST = 16 * 1024
@@ -21,17 +21,17 @@ const BYTES_PER_COST = 16 * 1024
 const TARGET_MS_MAX = 500
 const TIMEOUT_SHARE = 1 / 10
 
-/** A write that is under way. */
+/** A write that is in flight. */
 export interface Write {
   readonly cost: number
-  /** The cost of all that was under way when it began, with its own. */
+  /** The total cost of the writes in flight when this one began, including its own. */
   readonly totalCost: number
   readonly beganMs: number
 }
 
-/** The limit for all connections of a node. Times are those of one monotonic clock. */
+/** The adaptive limit on writes in flight for all connections of a node. Times are those of one monotonic clock. */
 export class WriteBudget {
-  /** How many connections have writes under way. */
+  /** How many connections have writes in flight. */
   writerCount = 0
   readonly #targetMs: number
   #costMax = COST_MIN
@@ -45,7 +45,7 @@ export class WriteBudget {
   /**
    * Whether a connection may begin another write. It may always have one. Below its share it may also exceed the limit,
    * or a deep pipeline would keep all that it has got.
-   * @param ownCost what it has under way
+   * @param ownCost the cost of its writes in flight
    * @param plannedCost the part of that for which `begin` has not been called yet
    */
   admits(ownCost: number, plannedCost = 0): boolean {
@@ -56,7 +56,7 @@ export class WriteBudget {
   }
 
   begin(cost: number, nowMs: number): Write {
-    // The cluster may have become slower meanwhile.
+    // The limit is reset after an idle period, because the cluster may have become slower.
     if (this.#cost === 0 && nowMs - this.#lastEndMs > this.#targetMs) this.#costMax = COST_MIN
     this.#cost += cost
     return { cost, totalCost: this.#cost, beganMs: nowMs }
@@ -64,7 +64,7 @@ export class WriteBudget {
 
   /**
    * A slow write lowers the limit to what would have taken the target time. A quick one raises it towards that, to at
-   * most twice what was under way.
+   * most twice what was in flight.
    */
   end({ cost, totalCost, beganMs }: Write, isAnswered: boolean, nowMs: number): void {
     this.#cost -= cost
@@ -76,13 +76,13 @@ export class WriteBudget {
 }
 
 /**
- * One connection's part of the budget. As it always has a write under way while others wait, nothing else has to wake
- * these.
+ * One connection's share of the write budget. While writes wait, one is always in flight, and its completion wakes
+ * them.
  */
 export class WriteWindow {
   readonly #budget: WriteBudget
   readonly #underWay = new Map<Waiter, Write>()
-  /** Holds the cost of the writes that are under way. */
+  /** Holds the cost of the writes that are in flight. */
   readonly #window = new Semaphore((cost) => this.#isReleasing || this.#budget.admits(cost))
   #isReleasing = false
 
@@ -90,24 +90,24 @@ export class WriteWindow {
     this.#budget = budget
   }
 
-  /** Whether a write may begin now. If not, the writer is resumed later, and asks again. */
+  /** Whether a write may begin now. If not, the writer is resumed later, and retries. */
   admits(writer: Waiter): boolean {
     const isOpen = this.#window.fits(0)
     if (!isOpen) this.#window.acquire(0, writer)
     return isOpen
   }
 
-  /** Whether a connection with nothing under way may begin this many writes of one key each. */
+  /** Whether a connection with nothing in flight may begin this many writes of one key each. */
   admitsAll(count: number): boolean {
     return this.#budget.admits(count - 1, count - 1)
   }
 
-  /** `ended` must follow. */
+  /** Counts the writer's batch as in flight. The caller must call `ended` afterwards. */
   begin(writer: Waiter, jobs: readonly Job[]): void {
     this.#underWay.set(writer, this.open(costOf(jobs)))
   }
 
-  /** Ignores a writer that has not begun. */
+  /** Completes the writer's batch. Ignores a writer that has not begun. */
   ended(writer: Waiter, outcome: Outcome): void {
     const write = this.#underWay.get(writer)
     if (write === undefined) return
@@ -122,7 +122,10 @@ export class WriteWindow {
     return this.#budget.begin(cost, performance.now())
   }
 
-  /** After a failure all that wait begin: without a quorum, they must not wait for their timeouts a few at a time. */
+  /**
+   * Completes a write. A failure releases all waiting writes: without a quorum, they must not wait for their timeouts a
+   * few at a time.
+   */
   close(write: Write, isAnswered: boolean, failure: ErrorReply | undefined): void {
     if (this.#window.held === write.cost) this.#budget.writerCount--
     this.#budget.end(write, isAnswered, performance.now())

@@ -1,12 +1,12 @@
-/** What subscribers are sent. Strings are Latin-1: one character is one byte. */
+/** Encodes the messages for subscribers. Strings are Latin-1: one character is one byte. */
 import type { Protocol } from '../../../core/programs/index.js'
 import type { Publication, Topic, TopicKind } from '../../../ports/index.js'
 import { COPIED_BYTES_MAX, latin1 } from '../resp/reply-writer.js'
 
-/** A piece of a message. Subscribers share it. */
+/** A part of an encoded message, shared by its subscribers. */
 export type Part = string | Uint8Array
 
-/** What the names of commands and messages begin with. */
+/** The prefix of command and message names for each kind of topic, as in `psubscribe`. */
 export const LETTERS: Readonly<Record<TopicKind, string>> = { channel: '', pattern: 'p', shard: 's' }
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`

@@ -5,7 +5,7 @@ import type { Part } from './encoding.js'
 
 /** An outbox with this many bytes is written without waiting for the end of the event loop's pass. */
 const BATCH_BYTES_MAX = 128 * 1024
-/** What a write that waits takes in memory besides its bytes. */
+/** The memory overhead of a queued socket write. */
 const WRITE_BYTES = 300
 /** A subscriber may be behind by more than this share of the limit only for a while: 8 MiB, as in Redis. */
 const SOFT_SHARE = 1 / 4
@@ -15,14 +15,14 @@ interface Unsent {
   readonly chunk: Uint8Array
 }
 
-/** What the outboxes of a node share. */
+/** Flushes the outboxes of all subscribers of a node, and bounds their total memory. */
 export class Outboxes {
   readonly bytesMax: number
   /** The memory of unread messages, in bytes. A chunk counts once, however many subscribers wait for it. */
   heldBytes = 0
-  /** How many subscribers were too slow, since the start. */
+  /** How many subscribers were disconnected for being too slow, since the start. */
   cutCount = 0
-  /** Those with unsent chunks. */
+  /** The outboxes that have unsent chunks. */
   readonly behind = new Set<Outbox>()
   readonly #gate: Gate
   readonly #holderCounts = new Map<Uint8Array, number>()
@@ -48,7 +48,10 @@ export class Outboxes {
     this.#lastParts = this.#lastChunks = []
   }
 
-  /** Joins the small parts. Subscribers of one topic follow each other with the same parts, and get the same chunks. */
+  /**
+   * Concatenates the small parts. Subscribers of one topic follow each other with the same parts, and get the same
+   * chunks.
+   */
   chunksOf(parts: readonly Part[]): readonly Uint8Array[] {
     const last = this.#lastParts
     if (parts.length === last.length && parts.every((part, at) => part === last[at])) return this.#lastChunks
@@ -66,7 +69,7 @@ export class Outboxes {
     return this.#lastChunks
   }
 
-  /** Counts one holder of a chunk more or less, and the bytes that it needs for itself. */
+  /** Increments or decrements a chunk's reference count, and accounts for the holder's own overhead. */
   count(chunk: Uint8Array, ownBytes: number, sign: 1 | -1): void {
     const before = this.#holderCounts.get(chunk) ?? 0
     const after = before + sign
@@ -93,7 +96,7 @@ export class Outboxes {
   }
 }
 
-/** The messages on their way to one client. Each is written whole, so none gets inside a reply. */
+/** Buffers the messages for one subscriber. Each is written in full, so none is interleaved with a reply. */
 export class Outbox {
   /** The bytes of messages that are held back, or in the socket's buffer. */
   unsentBytes = 0
@@ -103,9 +106,9 @@ export class Outbox {
   #parts: Part[] = []
   #partBytes = 0
   #isDue = false
-  /** Defined between `hold` and `release`. */
+  /** The writes that are held back. Defined only between `hold` and `release`. */
   #held: Unsent[] | undefined
-  /** Since when `checkPace` has seen it above the soft limit. */
+  /** Since when `checkPace` has seen this outbox above the soft limit. */
   #behindSinceMs = Infinity
 
   constructor(socket: Socket, all: Outboxes) {
@@ -159,7 +162,7 @@ export class Outbox {
     for (const unsent of held) if (this.#socket.writable) this.#write(unsent)
   }
 
-  /** Cuts the client off if it has been far behind for `msMax`. */
+  /** Disconnects the client if it has been far behind for `msMax`. */
   checkPace(nowMs: number, msMax: number): void {
     if (this.unsentBytes > SOFT_SHARE * this.#all.bytesMax) this.#behindSinceMs = Math.min(this.#behindSinceMs, nowMs)
     if (nowMs - this.#behindSinceMs >= msMax) this.#all.cut(this)

@@ -18,10 +18,12 @@ export interface CommittedMessage {
   settle(result: PublishAnswer): void
 }
 
-/** The messages of one such command. They are published one at a time, so a full link throttles them. */
+/**
+ * The messages of one committed script or transaction. They are published one at a time, so a full link throttles them.
+ */
 interface Committed extends Unpublished {
   readonly pending: PendingCommand
-  /** The next one is last. */
+  /** In reverse order, so that the next message can be popped. */
   readonly messages: CommittedMessage[]
   readonly done: () => void
   /** Until when rejections are retried, by `performance.now()`. */
@@ -127,7 +129,8 @@ export class Publisher {
     if ('messages' in next) this.#publishNext(next)
     else {
       this.#waiting.shift()
-      // A write before it may have been dropped. A stopping node has answered it already.
+      // An abandoned connection publishes nothing, because an earlier write may have been dropped. A stopping node has
+      // already replied to the command.
       if (this.#session.presence.isAbandoned) next.pending.done(failureReply(CLIENT_LEFT))
       else this.#begin(next.pending, next.publication)
     }

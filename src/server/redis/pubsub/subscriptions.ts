@@ -26,7 +26,7 @@ const topicOf = (kind: TopicKind, name: string): Topic => ({ kind, name: Buffer.
 /** The channels and patterns of one connection. */
 export class Subscriptions implements Subscriber {
   readonly outbox: Outbox
-  /** In Latin-1. */
+  /** The subscribed names by kind, as Latin-1 strings. */
   readonly names: Readonly<Record<TopicKind, Set<string>>> = {
     channel: new Set(),
     pattern: new Set(),
@@ -74,7 +74,9 @@ export class Subscriptions implements Subscriber {
     if (cause === 'local') this.ended()
   }
 
-  /** The client is gone, or its rights have ended. Then it is disconnected, as in Redis. */
+  /**
+   * Called when the client has gone or has lost its permissions. In the second case it is disconnected, as in Redis.
+   */
   readonly ended = (): void => {
     this.outbox.destroy()
     this.close()
@@ -116,7 +118,7 @@ export class Subscriptions implements Subscriber {
     this.outbox.release()
   }
 
-  /** To be called after an `AUTH`. The connection stays only if its new rights cover all its topics. */
+  /** To be called after an `AUTH`. The connection stays only if its new permissions cover all its topics. */
   rightsChanged(): void {
     if (this.isEmpty) return
     for (const kind of Object.keys(this.names) as TopicKind[])
@@ -133,7 +135,7 @@ export class Subscriptions implements Subscriber {
     this.#pubsub.unsubscribe(this, 'all')
   }
 
-  /** The same for good: a `SUBSCRIBE` that still waits for its turn does nothing. */
+  /** Like `clear`, but permanent: a `SUBSCRIBE` that still waits for its turn does nothing. */
   close(): void {
     this.#isClosed = true
     this.clear()

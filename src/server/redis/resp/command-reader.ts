@@ -11,8 +11,7 @@ const INLINE_BYTES_MAX = 64 * 1024
 const ARGUMENT_COUNT_MAX = 2 ** 31 - 1
 const BULK_BYTES_MAX = 512 * 1024 * 1024
 /**
- * A command with more arguments than this after its name is passed over: it is taken apart in one go, while the node
- * does nothing else.
+ * A command with more arguments than this after its name is skipped, because processing it would block the event loop.
  */
 export const KEPT_ARGUMENT_COUNT_MAX = 100_000
 /** The longest line with a count or a length, without its line break. */
@@ -32,8 +31,8 @@ export type Input =
   /** `sizeBytes` is about the memory that the command takes. */
   | { readonly kind: 'command'; readonly args: readonly Buffer[]; readonly sizeBytes: number }
   /**
-   * A well-formed command that was passed over without being kept. `name` is its first word in Latin-1, or empty if
-   * that was passed over too.
+   * A well-formed command that was skipped without being buffered. `name` is its first word in Latin-1, or empty if
+   * that was skipped too.
    */
   | { readonly kind: 'skipped'; readonly reason: SkipReason; readonly name: string }
   | { readonly kind: 'broken'; readonly reason: string }
@@ -44,17 +43,17 @@ export interface GetRun {
   readonly sizeBytes: number
 }
 
-/** The same for `SET`s, with one value for each key. */
+/** Like `GetRun`, for `SET`s, with one value for each key. */
 export interface SetRun extends GetRun {
   readonly values: readonly Buffer[]
 }
 
-/** One argument is larger than a value may be, there are too many, or `CommandBudget` has refused the command. */
+/** One argument is larger than a value may be, there are too many, or `CommandBudget` has rejected the command. */
 export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'over_budget'
 
 /**
  * Says why a command that has grown to this size cannot be kept, or undefined if it can. `wait`: the reader stops, and
- * asks again at the next call.
+ * checks again at the next call.
  */
 export type CommandBudget = (sizeBytes: number) => SkipReason | 'wait' | undefined
 
@@ -76,12 +75,12 @@ export class CommandReader {
   #skipReason: SkipReason | undefined
   #skippedName = ''
   /**
-   * An argument that did not arrive in one piece: where it goes, unless it is skipped, and how many bytes are missing,
-   * its line break included.
+   * An argument that spans chunks: its buffer, unless it is skipped, and how many bytes are missing, including its line
+   * break.
    */
   #bulk: Buffer | undefined
   #missingBytes = 0
-  /** The beginning of an inline command that did not arrive in one piece. */
+  /** The beginning of an inline command that spans chunks. */
   #line = ''
   #awaitsBudget = false
 
@@ -120,7 +119,7 @@ export class CommandReader {
   }
 
   /**
-   * Returns the next command, or undefined if more input or capacity is needed. Empty commands are passed over, as in
+   * Returns the next command, or undefined if more input or capacity is needed. Empty commands are skipped, as in
    * Redis.
    */
   next(): Input | undefined {
@@ -172,7 +171,7 @@ export class CommandReader {
     return this.#bytes.buffer.byteLength > Math.max(SMALL_CHUNK_BYTES_MAX, 4 * commandBytes)
   }
 
-  /** An idle connection keeps no chunk alive. */
+  /** Keeps only the unread input, so that an idle connection retains no chunk. */
   #keepOnlyRest(): void {
     this.#releaseChunk()
     this.#bytes = this.hasUnread ? Buffer.from(this.#bytes.subarray(this.#at)) : NOTHING
@@ -201,7 +200,7 @@ export class CommandReader {
   }
 
   /**
-   * Consumes a line with a type byte and a whole number.
+   * Consumes a line with a type byte and an integer.
    * @returns undefined if the line is not complete, and NaN if it is something else
    */
   #readNumber(): number | undefined {
@@ -260,7 +259,7 @@ export class CommandReader {
   }
 
   #problem(argumentBytes: number, commandBytes: number): ReturnType<CommandBudget> {
-    // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its
+    // A name is always kept. Otherwise `EXEC` and `DISCARD` could be skipped, and the connection would stay in its
     // transaction.
     if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined
     if (argumentBytes > VALUE_BYTES_MAX) return 'argument_too_large'

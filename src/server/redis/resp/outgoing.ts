@@ -21,7 +21,7 @@ export class EncodedReply {
   }
 }
 
-/** Bytes are bulk strings. */
+/** A reply of the Redis port. A `Uint8Array` is sent as a bulk string. */
 export type Reply = ReplyWith<Uint8Array | TextReply | EncodedReply>
 
 export const mapReply = (entries: Readonly<Record<string, Reply>>): Reply => ({
@@ -46,7 +46,7 @@ export function replyBytes(reply: Reply): number {
   return bytes
 }
 
-/** One of `ProgramOutput.replies`. */
+/** Converts one of `ProgramOutput.replies` to a `Reply`. */
 export const programReply = (text: string): Reply =>
   text.startsWith('-') ? errorReply(text.slice(1, -2)) : new EncodedReply(text)
 

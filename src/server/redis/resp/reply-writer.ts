@@ -22,7 +22,7 @@ export class ReplyWriter {
     else if (reply instanceof TextReply) this.#verbatim(reply, protocol)
     else if (isList(reply)) this.#list(`*${reply.length}`, reply, protocol)
     else if (typeof reply !== 'object' || reply === null || 'text' in reply) this.#text += encodeReply(reply, protocol)
-    // Of its own, the port has no sets or pairs.
+    // This is a map: the port's own commands never reply with sets or pairs.
     else this.#list(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
   }
 
@@ -100,5 +100,5 @@ export class EncodedList {
   }
 }
 
-/** One character for each byte. */
+/** Decodes bytes as Latin-1, one character for each byte. */
 export const latin1 = keyText

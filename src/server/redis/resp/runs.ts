@@ -9,7 +9,7 @@ import type { NearbyValue } from '../../../ports/index.js'
 
 const [LF, CR, DOLLAR, ZERO] = [0x0a, 0x0d, 0x24, 0x30]
 const NULL = { 2: Buffer.from('$-1\r\n'), 3: Buffer.from('_\r\n') }
-/** What precedes the key. */
+/** The RESP bytes that precede the key of a `GET` and of a `SET`. */
 const [GET_HEAD, SET_HEAD] = [Buffer.from('*2\r\n$3\r\nget\r\n'), Buffer.from('*3\r\n$3\r\nset\r\n')]
 /** The bits to set in a byte before it is compared with a head, so that letters match in either case. */
 const CASE_BITS = GET_HEAD.map((byte) => (byte >= 0x61 ? 0x20 : 0))

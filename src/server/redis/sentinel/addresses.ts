@@ -12,7 +12,7 @@ export interface Address {
   readonly port: number
 }
 
-/** What a member has announced. Undefined if it has no port for clients. */
+/** The client address that a member has announced. Undefined if it has no port for clients. */
 function announced({ http }: MemberReport): (Address & { readonly hasTls: boolean }) | undefined {
   const [, secure, bracketed, plain, port] = /^http(s?):\/\/(?:\[(.+)]|([^:]+)):(\d+)$/.exec(http) ?? []
   const host = bracketed ?? plain
@@ -27,7 +27,7 @@ function sharesMachine(self: MemberReport, other: MemberReport): boolean {
 }
 
 export class Addresses {
-  /** This node. */
+  /** This node's address, as the client can reach it. */
   readonly own: Address
   readonly #self: MemberReport | undefined
   readonly #hasTls: boolean

@@ -11,17 +11,20 @@ const PIPELINE_MS = 500
 const REPLIES_CHECK_MS = 10
 
 /**
- * Closes the connections of a node that no longer serves, if their clients have a better place to go. Each command that
- * was read gets its reply first. A client that comes back knows no other node, and may stay.
+ * Closes the connections of a node that no longer serves, if their clients can fail over to another node. Each command
+ * that was read gets its reply first. A client that comes back knows no other node, and may stay.
  */
 export class Mover {
   readonly #server: ServerState
   readonly #connections: ReadonlySet<Connection>
   readonly #log: Logger
-  /** Clients that wait for a node to become ready are left alone. */
+  /** Whether this node has been ready. Clients that wait for it to become ready are not disconnected. */
   #wasReady = false
   #isAsking = false
-  /** How many checks in a row have found a better place. When a quorum returns, one node is ready before the others. */
+  /**
+   * How many checks in a row have found a better node for the clients. When a quorum returns, one node is ready before
+   * the others.
+   */
   #elsewhereCount = 0
   /** The connections up to `lastId` are being closed. */
   #move: { readonly lastId: number; readonly sinceMs: number } | undefined
@@ -55,7 +58,7 @@ export class Mover {
         count: this.#connections.size
       })
     }
-    // Unseen members may be switched off. Commands then do best to wait here, until they begin to time out.
+    // Unreachable members may be down. So commands keep waiting here until they begin to time out.
     const overdueMs = performance.now() - this.#move.sinceMs - (place === 'unseen' ? options.timeoutMs : 0)
     for (const connection of this.#remaining())
       if (overdueMs >= 0 || connection.isIdle || connection.isBlocked)

@@ -1,14 +1,14 @@
-/** Where the clients of this node belong (`../DESIGN.md`, "Sentinel"). */
+/** Decides which node this node's clients should use (`../DESIGN.md`, "Sentinel"). */
 import type { MemberReport, SurveyedMember } from '../../../ports/index.js'
 import type { RedisNode } from '../options.js'
 
 /** A survey of the members is repeated if it is older than this many ms. */
 const FRESH_MS = 1000
-/** While a slow survey is under way, the one before it is used up to this age, in ms. */
+/** While a slow survey is in flight, the one before it is used up to this age, in ms. */
 const USABLE_MS = 5000
 /**
  * Clients wait for a survey for this many ms from its start. It takes a second if a member has just failed, which is
- * when they ask, and they may give a sentinel no more than that.
+ * when they query, and they may give a sentinel no more than that.
  */
 const SURVEY_WAIT_MS = 200
 
@@ -17,11 +17,11 @@ export interface Outlook {
   readonly self: MemberReport | undefined
   /** The other members that are ready and not leaving, by name. */
   readonly ready: readonly MemberReport[]
-  /** The members that do not answer this node, but may be running. */
+  /** The members that do not respond to this node, but may be running. */
   readonly unseen: readonly MemberReport[]
   /**
-   * `here` also if this node cannot serve, and no other one can either. `unseen` if it is cut off from most members, or
-   * has no cluster.
+   * Where clients should connect. `here` also if no node can serve. `unseen` if this node is isolated from most
+   * members, or has no cluster.
    */
   readonly place: 'here' | 'ready' | 'unseen'
 }
@@ -56,7 +56,7 @@ interface Survey {
   readonly waited: Promise<void>
 }
 
-/** Asks the other members whether they are ready: only on demand, and at most once a second. */
+/** Caches which members are ready. Surveys them only on demand, and at most once a second. */
 export class Outlooks {
   readonly #node: RedisNode
   #last: { readonly members: readonly SurveyedMember[]; readonly atMs: number } | undefined
@@ -66,13 +66,13 @@ export class Outlooks {
     this.#node = node
   }
 
-  /** For a client's question. */
+  /** Returns the readiness for a client's query, waiting at most `SURVEY_WAIT_MS` for a survey. */
   async quick(): Promise<Outlook> {
     await this.#refresh()?.waited
     return this.#outlook()
   }
 
-  /** Takes up to a second. */
+  /** Returns the readiness after waiting for a fresh survey, which takes up to a second. */
   async surveyed(): Promise<Outlook> {
     await this.#refresh()?.ended
     return this.#outlook()
