@@ -124,7 +124,9 @@ export function memberFrom(uint: number): MemberId {
 /** Like `memberFrom`, but returns undefined for 0, which stands for no member. */
 export const optionalMemberFrom = (uint: number): MemberId | undefined => (uint === 0 ? undefined : memberFrom(uint))
 
-/** Nearly every log entry and forwarded request names a peer, and most name the same one as the one before. */
+/**
+ * Caches the last decoded peer id. Nearly every log entry and forwarded request has one, usually the same as before.
+ */
 let lastPeer: PeerId | undefined
 
 export function readPeerId(reader: Reader): PeerId {

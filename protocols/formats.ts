@@ -33,7 +33,7 @@ export const FORMATS = {
   HttpAddress: { what: 'HTTP address', max: HTTP_SIZE_BYTES_MAX, test: isHttpText },
   Reason: { max: REASON_SIZE_BYTES_MAX, cut: true },
   Signature: { what: 'signature', min: SIGNATURE_SIZE_BYTES, max: SIGNATURE_SIZE_BYTES },
-  // For groups of fields.
+  // Formats that span several fields.
   BucketRange: { test: ({ first, last }: BucketRange) => first <= last },
   Lineage: { test: ({ length, marks }: Lineage) => marks.length === Math.min(length, LINEAGE_MARK_COUNT_MAX) }
 } as const

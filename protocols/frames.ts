@@ -28,7 +28,10 @@ export interface FrameCodec<Message> {
 }
 
 const MESSAGES = 1
-/** Only in frames about keys and logs, and then first, so that it can be read without the rest. */
+/**
+ * Field number of the revocation epoch. Only key-value and replication frames have it. It comes first, so it can be
+ * read without decoding the rest.
+ */
 const REVOKED_EPOCH = 2
 /** The most bytes that the tags and length prefixes around one message can take. Used for size estimates. */
 const ENVELOPE_SIZE_BYTES = 12
@@ -37,7 +40,7 @@ const ENVELOPE_SIZE_BYTES = 12
  * buffers, where a copy is cheap.
  */
 const REFERENCED_SIZE_BYTES_MIN = 2048
-/** A guess of the bytes that are copied for a message with such a value. */
+/** Estimated bytes that are copied for a message whose large value is referenced. */
 const AROUND_REFERENCE_SIZE_BYTES = 128
 
 function writeMessage<Message>(codec: FrameCodec<Message>, writer: Writer, message: Message): void {
@@ -88,7 +91,7 @@ export function encodeFrames<Message>(
   messages: readonly Message[],
   revokedEpoch = 0
 ): Buffer[] {
-  // Nothing is referred to, so there are no parts.
+  // No value is referenced, so each frame is a single buffer.
   return splitIntoFrames(codec, messages, revokedEpoch, undefined) as Buffer[]
 }
 

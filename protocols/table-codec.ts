@@ -1,7 +1,7 @@
 /**
  * Encodes and decodes the infrequent messages, by the tables that are generated from their `.proto` files.
  * `options.proto` says what the entries of a table mean. Frequent messages have codecs of their own
- * (`docs/internals/measured.md`, "Protobuf by hand").
+ * (`docs/internals/measurements.md`, "Protobuf codecs").
  */
 import { namesByNumber, writeTruncatedString } from './fields.js'
 import { decodeOneof } from './frames.js'
@@ -13,20 +13,20 @@ export interface FieldCodec<Value> {
   write(writer: Writer, field: number, value: Value): void
   /** Returns undefined for a value that only a newer version knows. @throws {DecodeError} */
   read(reader: Reader): Value | undefined
-  /** The limit that the value breaks, or undefined. */
+  /** Returns an error message if the value violates a limit, and otherwise undefined. */
   problem?(value: Value): string | undefined
 }
 
 /** A message can also be written and read without a tag and a length around it. */
 export interface MessageCodec<Value> extends FieldCodec<Value> {
-  /** What errors call it. */
+  /** The message's name in error texts. */
   readonly what: string
   writeFields(writer: Writer, value: Value): void
-  /** Like `read`. */
+  /** Like `read`, for a message without a tag and length. */
   readFields(reader: Reader): Value | undefined
 }
 
-/** For a message whose type differs from its fields. */
+/** Converts a message whose in-memory type differs from its encoded fields. */
 export interface Conversion<Value, Encoded> {
   toEncoded(value: Value): Encoded
   /** Like `FieldCodec.read`. */
@@ -65,7 +65,7 @@ interface Group {
 interface Table {
   readonly kind?: string
   readonly groups?: readonly Group[]
-  /** In the order of their numbers. */
+  /** Sorted by field number. */
   readonly fields: readonly Field[]
 }
 
@@ -124,7 +124,7 @@ export function enumeration<Name extends string>(numbers: Readonly<Record<Name, 
   }
 }
 
-/** Makes a codec of the two functions for a message's fields. */
+/** Builds a codec from the functions that write and read a message's fields. */
 export function messageCodec<Value>(
   what: string,
   writeFields: (writer: Writer, value: Value) => void,
@@ -195,7 +195,7 @@ function writeField(what: string, writer: Writer, field: Field, value: unknown):
   }
 }
 
-/** The values of each field that is present. A list is refused as soon as it is too long. */
+/** The values of each field that is present. A list is rejected as soon as it is too long. */
 function readItems(what: string, fieldByNumber: ReadonlyMap<number, Field>, reader: Reader): Map<Field, unknown[]> {
   const found = new Map<Field, unknown[]>()
   for (let number = reader.field(); number !== 0; number = reader.field()) {
@@ -301,7 +301,10 @@ export const converted = <Value, Encoded>(
     }
   )
 
-/** @param problemOf returns what is wrong between the fields of a message, or undefined */
+/**
+ * Adds cross-field validation to a codec.
+ * @param problemOf returns an error message, or undefined if the message is valid
+ */
 export const checked = <Value>(
   codec: MessageCodec<Value>,
   problemOf: (value: Value) => string | undefined

@@ -2,7 +2,7 @@
 import type { ClusterId, PeerId } from '../types/index.js'
 import type { InviteCertificate } from './types.generated.js'
 
-/** The first line of each statement keeps it apart from everything else that a key signs. */
+/** The statement that an invite's certificate signs. Each statement's first line provides domain separation. */
 export const certificateStatement = (
   clusterId: ClusterId,
   { key, expiresAtMs, epoch }: Omit<InviteCertificate, 'issuer' | 'signature'>

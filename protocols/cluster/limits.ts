@@ -17,11 +17,14 @@ export const CONFIGURATION_SIZE_BYTES_MAX = 64 * KIB
  * designed for hundreds of nodes.
  */
 export const MAP_MEMBER_COUNT_MAX = 512
-/** The most nodes that `--expect` can wait for, and the most members of the first map that they found. */
+/** The most nodes that `--expect` can wait for, and the most members of the first map that they bootstrap. */
 export const EXPECTED_NODE_COUNT_MAX = 100
-/** Promises that a node holds at once. Each one after the first needs the loss of a proposer. */
+/** The most bootstrap promises that a node holds at once. Each one after the first needs the loss of a proposer. */
 export const FOUND_PROMISE_COUNT_MAX = 16
-/** The nodes that a waiting node tells the others of. It takes the lowest peer ids, so all meet at the same few. */
+/**
+ * The most peers that a node advertises while it waits to bootstrap. It picks the lowest peer ids, so all nodes
+ * converge on the same few.
+ */
 export const FOUND_NEIGHBOUR_COUNT_MAX = 16
 /**
  * Voters of the system partition, the Raft group that replicates the map. Five tolerate two failures; more would only
@@ -91,7 +94,9 @@ export const TOKEN_COUNT_MAX = 256
 export const TOKEN_NAME_LENGTH_MAX = 64
 /** Hexadecimal digits of a SHA-256. */
 export const TOKEN_HASH_LENGTH = 64
-/** Keys and prefixes in the rights of one token, their bytes together, and the databases to which it is limited. */
+/**
+ * Limits of one token's permissions: the number of keys and prefixes, their total bytes, and the number of databases.
+ */
 export const TOKEN_PATTERN_COUNT_MAX = 32
 export const TOKEN_PATTERNS_SIZE_BYTES_MAX = KIB
 export const TOKEN_DATABASE_COUNT_MAX = 16
@@ -151,7 +156,10 @@ export const SCRUB_RECORD_SIZE_BYTES_MAX = KIB + 16
 /** Keys in each of the two lists of a `NodeActivity`, and partitions in its third. The largest reply has 70 KiB. */
 export const ACTIVITY_KEY_COUNT_MAX = 32
 export const ACTIVITY_LOAD_COUNT_MAX = 128
-/** Each text of a `NamedClient`, and all clients of one reply: some 1,200 with the names that job queues give. */
+/**
+ * Maximum bytes of each string of a `NamedClient`, and of all clients in one reply (about 1,200 with typical job queue
+ * names).
+ */
 export const CLIENT_TEXT_SIZE_BYTES_MAX = KIB
 export const NAMED_CLIENTS_SIZE_BYTES_MAX = 256 * KIB
 /** A `NamedClient` takes at most this many bytes besides its texts. */
@@ -159,7 +167,7 @@ export const NAMED_CLIENT_OVERHEAD_BYTES = 32
 export const NAMED_CLIENT_COUNT_MAX = NAMED_CLIENTS_SIZE_BYTES_MAX / NAMED_CLIENT_OVERHEAD_BYTES
 /**
  * The upper bounds of the histograms of latency, in ms: 0.01, 0.015, 0.02, … 80,000. They are part of the protocol,
- * since only the counts are sent. A bound is at most half as much again as the one before.
+ * since only the counts are sent. A bound is at most 1.5 times the previous one.
  */
 export const LATENCY_BOUNDS_MS: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e5, 1e6].flatMap((scale) =>
   [10, 15, 20, 25, 30, 40, 50, 60, 80].map((step) => (step * scale) / 1000)

@@ -6,7 +6,7 @@ export type ChangeOutcome = ChangeReply['outcome']
 
 /**
  * Messages between nodes about the placement of replicas, about members that leave, and for the reports that operators
- * ask for.
+ * request.
  */
 export type RebalancingMessage = ForwardableMessage | Forward
 

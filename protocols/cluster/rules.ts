@@ -76,10 +76,7 @@ const TOKEN_HASH = /^[0-9a-f]{64}$/
 
 export const isTokenName = (name: string): boolean => TOKEN_NAME.test(name)
 
-/**
- * Why a token cannot exist, as the field and the reason, in words for the person who has asked for it. Undefined if it
- * is valid.
- */
+/** Validates a token. Returns the invalid field and a user-facing reason, or undefined if the token is valid. */
 export function tokenProblem({
   name,
   hash,
@@ -120,7 +117,7 @@ export function tokenProblem({
   return databases.some((database) => database > DATABASE_MAX) ? ['db', `must be at most ${DATABASE_MAX}`] : undefined
 }
 
-/** Why no token can have this name and hash, or undefined. */
+/** Returns an error message if the token name or hash is invalid, and otherwise undefined. */
 export const revocationProblem = ({ name, hash }: Pick<MapToken, 'name' | 'hash'>): string | undefined =>
   TOKEN_NAME.test(name) && TOKEN_HASH.test(hash) ? undefined : 'a revocation with an invalid name or hash'
 

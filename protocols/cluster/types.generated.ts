@@ -1443,7 +1443,7 @@ export interface FoundNeighbour {
 
 /**
  * What a node that was started with `--expect` tells others like it until it has a cluster, on each change and twice a
- * second (src/core/cluster-map/FOUNDING.md, "Nodes that start alike"). All that it says of rounds and promises is durable.
+ * second (src/core/cluster-map/BOOTSTRAP.md, "Bootstrapping with an expected node count"). All that it says of rounds and promises is durable.
  */
 export interface FoundStatus {
   readonly kind: 'found-status'

@@ -11,24 +11,24 @@ import { readTimeMs } from './keys-and-values.js'
 import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from './limits.js'
 import { SavedKeyCursor } from './saved-keys.js'
 
-/** A replica applies a block without a pause, so this bounds how long clients wait behind one. */
+/** A replica applies a block without yielding, so this bounds how long clients wait behind one. */
 export const BLOCK_KEY_COUNT_MAX = 1024
-/** Of the encoded keys. A block with a single key may be larger. */
+/** Maximum bytes of a block's encoded keys. A block with a single key may be larger. */
 export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
 /** A deadline may be this far ahead of the logged time: half of the time for which a slot's record is kept. */
 export const BLOCK_DEADLINE_MS_MAX = 5 * 60_000
 /** Limits of one `POST /v1/blocks`. */
 export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
 export const BLOCKS_COUNT_MAX = 1024
-/** What a block takes in that body besides its keys. */
+/** Bytes of a block's header in the body of `POST /v1/blocks`. */
 export const BLOCK_HEAD_BYTES = 19
 
 const MODES = ['keep', 'replace'] as const
 
 interface BlockContent {
-  /** From 1, and higher for each new block in the slot. Each bucket has its own slots. */
+  /** Starts at 1, and increases with each new block in the idempotency slot. Each bucket has its own slots. */
   readonly sequence: number
-  /** In ms since 1970. The block is not applied once its partition's logged time is beyond this. */
+  /** Unix time in ms. The block is not applied once its partition's logged time is beyond this. */
   readonly deadlineMs: number
   /** What happens to a key that exists. Only `replace` allows deletions. */
   readonly mode: (typeof MODES)[number]
@@ -36,7 +36,7 @@ interface BlockContent {
   readonly keys: Uint8Array
 }
 
-/** A block in the body of a request. Its slot is a number from 0 to 65,535 within the request's session. */
+/** A block in the body of a request. Its idempotency slot is a number from 0 to 65,535 within the request's session. */
 export interface SentBlock extends BlockContent {
   readonly slot: number
 }
@@ -48,9 +48,9 @@ export interface Block extends BlockContent {
 
 export interface BlockCounts {
   readonly written: number
-  /** They existed, and the mode is `keep`. */
+  /** Keys that were left unchanged, because they existed and the mode is `keep`. */
   readonly kept: number
-  /** They had expired, and were not written. With `replace`, an existing key of that name is deleted. */
+  /** Keys that had expired, and were not written. With `replace`, an existing key of that name is deleted. */
   readonly expired: number
   /** Deletions that found a key. */
   readonly deleted: number
@@ -60,7 +60,7 @@ export interface BlockCounts {
 export interface BlockRejection {
   /** The position in the block of the key at which it failed, from 0. */
   readonly keyIndex: number
-  /** A part of a sentence about that key: `a score is not a number`. */
+  /** A clause that describes the failed key, such as `a score is not a number`. */
   readonly reason: string
   /** Whether the block exceeds a limit, so that its keys or elements may succeed in smaller blocks. */
   readonly isTooLarge: boolean
@@ -73,8 +73,8 @@ export type BlockResult =
   | { readonly kind: 'untimely'; readonly timeMs: number }
 
 /**
- * A block of deletions that a node makes itself. Only that node repeats it, so the session makes it take effect once,
- * and it has neither a slot nor a deadline.
+ * Builds a node's own block of deletions. Only that node retries it, so the session deduplicates it, and it needs no
+ * idempotency slot or deadline.
  */
 export const plainBlock = (keys: Uint8Array): Block => ({
   slot: new Uint8Array(0),
@@ -174,7 +174,7 @@ export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void):
   }
 }
 
-/** Compares two stretches of bytes. For keys this is quicker than `Buffer.compare`, and needs no views. */
+/** Compares two byte ranges. For keys this is quicker than `Buffer.compare`, and needs no views. */
 export function compareBytes(
   left: Uint8Array,
   leftAt: number,

@@ -8,7 +8,10 @@ import { STRING_TAG, VALUE_TYPES } from './stored-value.js'
 
 /** What an applied entry did to one key, or to one database. */
 export interface Change {
-  /** The key's bucket, twice. If database 0 is cleared, the first and the last bucket in which it is. */
+  /**
+   * The first bucket affected. For a key, the first and the last are its bucket. For a clear of database 0, they bound
+   * the cleared range.
+   */
   readonly bucket: Bucket
   readonly lastBucket: Bucket
   readonly database: number
@@ -21,8 +24,8 @@ export interface Change {
   readonly typeTag?: number | undefined
   readonly expiresAtMs?: number | undefined
   /**
-   * The value before, if the key existed. `omitted`: it did, but it was a collection, or the changes of this revision
-   * would be too large with it.
+   * The previous value, if the key existed. `omitted`: the key held a collection, or the value would make this
+   * revision's changes too large.
    */
   readonly previous: Uint8Array | 'omitted' | undefined
 }

@@ -32,9 +32,9 @@ export type LoggedWrite =
   | WriteOperation
   | { readonly op: 'transaction'; readonly transaction: Transaction }
   | { readonly op: 'block'; readonly block: Block }
-  /** Only in a request. The master runs the program, and logs its `effects`. */
+  /** Appears only in requests. The master runs the program, and logs its `effects`. */
   | { readonly op: 'program'; readonly program: Program }
-  /** Only in a log. */
+  /** The effects of a program. Appears only in logs. */
   | { readonly op: 'effects'; readonly effects: Effects }
   /**
    * Goes to the partition that has the first of these buckets, and clears the database in as many of them as that
@@ -52,8 +52,8 @@ export interface Command {
   readonly sequence: number
   readonly write: LoggedWrite
   /**
-   * Only from a member without copies: when it took the write, in ms since 1970, at least 1. Such an origin's session
-   * may be forgotten (`src/core/kv/FORGETTING.md`, "The rule").
+   * When the origin accepted the write, as Unix time in ms, at least 1. Only members without replicas set it. Such an
+   * origin's session may be forgotten (`src/core/kv/FORGETTING.md`, "The rule").
    */
   readonly beganMs?: number
 }
@@ -74,8 +74,8 @@ export interface OriginCommands {
 }
 
 /**
- * A record that the master has found to have ended, or to belong to a database that was cleared. `record` is its key in
- * the bucket (src/core/kv).
+ * A record that the master has found to have expired, or to belong to a database that was cleared. `record` is its key
+ * in the bucket (src/core/kv).
  */
 export interface Removal {
   readonly bucket: Bucket
@@ -89,7 +89,7 @@ export interface Removal {
 export interface CommandEntry {
   readonly origins: readonly OriginCommands[]
   /**
-   * Raises the partition's logged time, in ms since 1970. Absent while nothing in the partition depends on the time.
+   * Raises the partition's logged time (Unix time in ms). Absent while nothing in the partition depends on the time.
    */
   readonly timeMs?: number
   /**
@@ -98,17 +98,18 @@ export interface CommandEntry {
    */
   readonly aheadMs?: number
   readonly removals?: readonly Removal[]
-  /** Commands with a `beganMs` up to this are refused from now on, and sessions without a later one are removed. */
+  /** Commands with a `beganMs` up to this are rejected from now on, and sessions without a later one are removed. */
   readonly forgetMs?: number
   readonly compare?: Comparing
 }
 
 /**
- * Has each replica hash these buckets as they are after the entry (`src/node/scrub/DESIGN.md`). It changes no state.
+ * Tells each replica to hash these buckets as they are after the entry (`src/node/scrub/DESIGN.md`). It changes no
+ * state.
  */
 export interface Comparing {
   readonly range: BucketRange
-  /** Whether the replicas read faster than in the background. */
+  /** Whether the replicas scan at a higher rate than a background scrub. */
   readonly isHurried: boolean
 }
 

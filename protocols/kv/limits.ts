@@ -17,7 +17,7 @@ export const VALUE_SIZE_BYTES_MAX = MIB
 export const KV_FRAME_SIZE_BYTES_MAX = 8 * MIB
 /**
  * Messages with more bytes than this in total are divided into several frames. A frame of this size is sent efficiently
- * (`docs/internals/measured.md`, "Many messages in one send"), and decoded in a few ms.
+ * (`docs/internals/measurements.md`, "Message batching"), and decoded in a few ms.
  */
 export const KV_FRAME_SIZE_BYTES_TARGET = MIB
 
@@ -34,13 +34,13 @@ export const ENTRY_ORIGIN_COUNT_MAX = 1024
  * an entry.
  */
 export const ENTRY_COMMAND_COUNT_MAX = 16_384
-/** Maximum number of records that one log entry removes because they have ended or were cleared. */
+/** Maximum number of records that one log entry removes because they have expired or were cleared. */
 export const ENTRY_REMOVAL_COUNT_MAX = 1000
-/** Maximum bytes of the key of such a record: a client's key, with its database and generation. */
+/** Maximum bytes of the key of a stored record: a client's key, with its database and generation. */
 export const RECORD_KEY_SIZE_BYTES_MAX = KEY_SIZE_BYTES_MAX + 16
-/** Bytes of a record as it is stored: a value, or the first result of a transaction, with its head. */
+/** Bytes of a record as it is stored: a value, or the first result of a transaction, with its header. */
 export const RECORD_SIZE_BYTES_MAX = 2 * MIB
-/** Records in one request for good copies. The receiver reads them without a pause. */
+/** The most records in one repair request. The receiver reads them without yielding. */
 export const REPAIR_RECORD_COUNT_MAX = 128
 /** Upper bound of the bytes of one command in a log entry, without its key and value. */
 export const COMMAND_OVERHEAD_SIZE_BYTES_MAX = 24
@@ -53,7 +53,9 @@ export const DATABASE_MAX = 0xffff
 export const TRANSACTION_OPERATION_COUNT_MAX = 128
 /** Maximum bytes of the keys and values in one transaction, and of the values in its result. */
 export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
-/** Maximum bytes of one step of a program: a command, or a `MULTI`. So many bytes may also be logged for a step. */
+/**
+ * Maximum bytes of one step of a program: a command, or a `MULTI`. The same limit applies to a step's logged effects.
+ */
 export const STEP_SIZE_BYTES_MAX = 4 * MIB + 64 * 1024
 /** Maximum bytes of a program, with the texts of its scripts. */
 export const PROGRAM_SIZE_BYTES_MAX = 7 * MIB
@@ -66,7 +68,7 @@ export const TREE_ID_SIZE_BYTES_MAX = 10
 export const WAIT_KEY_COUNT_MAX = 1024
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
 /**
- * The most keys that a scan query asks for: a client's largest page, and one key more, which shows whether that page is
+ * The most keys that a scan query requests: a client's largest page, and one key more, which shows whether that page is
  * the last.
  */
 export const SCAN_COUNT_MAX = 10_001
@@ -75,13 +77,12 @@ export const SCAN_COUNT_MAX = 10_001
  * still fits into a frame.
  */
 export const SCAN_BYTES_MAX = 4 * MIB
-/** The cursor of a `HeldQuery` has a bucket, a count, a place in a collection, and a record's key. */
+/** The cursor of a `HeldQuery` has a bucket, a count, a position in a collection, and a record's key. */
 export const HELD_CURSOR_BYTES_MAX = KEY_SIZE_BYTES_MAX + 48
 /** The most request ids in an inquiry or its reply. */
 export const INQUIRY_ID_COUNT_MAX = 4096
 /**
- * The highest time in ms since 1970, and the longest time to live in ms: about 4,460 years. No key ends later than
- * that.
+ * The highest Unix time in ms, and the longest time to live in ms: about 4,460 years. No key expires later than that.
  */
 export const TIME_MS_MAX = 2 ** 47 - 1
 /** The range of the integers that `add` works with. */

@@ -8,21 +8,20 @@ export type * from './types.generated.js'
 
 export type InquiryMessage = Extract<SideMessage, { readonly kind: 'inquiry' | 'inquiry-reply' }>
 export type RepairMessage = Extract<SideMessage, { readonly kind: 'records-request' | 'records-reply' }>
-/** The same for a damaged record of a log. */
+/** Messages that fetch log entries from another replica, to repair a damaged log record. */
 export type LogRepairMessage = Extract<SideMessage, { readonly kind: 'entries-request' | 'entries-reply' }>
 export type WatchMessage = Exclude<SideMessage, InquiryMessage | RepairMessage | LogRepairMessage>
 export type PullAnswer = Pulled | PullRefused
 
-/** The state machine's answer to a command. */
+/** The state machine's result for a command. */
 export type CommandResult =
   | StoreResult
   | { readonly kind: 'set'; readonly revision: Revision }
   | { readonly kind: 'delete'; readonly deleted: boolean; readonly revision: Revision }
   /**
-   * It is no longer known whether the command was applied. There are two possible causes:
-   * - The command's sequence number is below `floor`, the lowest number for which the requesting node still expects an
-   *   answer.
-   * - The requesting node has restarted, and has sent another write since the restart.
+   * The outcome of the command is no longer known. There are two possible causes:
+   * - Its sequence number is below `floor`, the lowest for which the origin still expects a response.
+   * - The origin has restarted, and has sent another write since.
    */
   | { readonly kind: 'expired' }
 
@@ -36,7 +35,7 @@ export type KvRequestMessage = {
   readonly epoch: Epoch
   /** The remaining part of the client's timeout. */
   readonly timeoutMs: number
-  /** Asks for a `trace` in the response. Not sent with a plain get. */
+  /** Requests a `trace` in the response. Not sent with a plain get. */
   readonly isTraced?: true
 } & (
   | { readonly op: 'get'; readonly key: Uint8Array; readonly consistency: Consistency }
@@ -56,16 +55,16 @@ export type KvRequestMessage = {
        */
       readonly origin?: PeerId | undefined
       /**
-       * Only with an idempotency key: a number that stands for the client, so that the master can keep capacity for
+       * Only with an idempotency key: a number that identifies the client, so that the master can reserve capacity for
        * others.
        */
       readonly client?: number
-      /** Whether the origin has collected its clients' writes, so that the master need not wait for more of them. */
+      /** Whether the origin has batched its clients' writes, so that the master need not wait for more of them. */
       readonly isBatched?: boolean
     }
 )
 
-/** Why a replica could not answer a forwarded request. */
+/** Why a replica could not serve a forwarded request. */
 export type KvFailureCode =
   /** Nothing was changed. The sender should retry at `master`, which is undefined if the master is unknown. */
   | 'not_master'

@@ -1,6 +1,6 @@
 /**
  * The operations of a transaction. Each is one row of `OPERATIONS`. Its type, its encoding, its JSON and OpenAPI forms,
- * the right that it needs, and what a master checks before logging it all follow from that row.
+ * the permission that it needs, and what a master checks before logging it all follow from that row.
  */
 import type { Revision } from '../types/index.js'
 import { INTEGER_MAX, INTEGER_MIN, TRANSACTION_SIZE_BYTES_MAX } from './limits.js'
@@ -8,8 +8,8 @@ import { collectionTypeOf } from './stored-value.js'
 import type { CollectionType, StoredValue } from './stored-value.js'
 
 /**
- * When a key ends: `ms` after the logged time of the transaction's entry, or at a time in ms since 1970. Both are whole
- * numbers.
+ * When a key expires: `ms` after the logged time of the transaction's entry, or at a Unix time in ms. Both are
+ * integers.
  */
 export type Expiry = { readonly kind: 'after'; readonly ms: number } | { readonly kind: 'at'; readonly ms: number }
 
@@ -26,7 +26,7 @@ export const INVALID_REASONS = {
 
 export type InvalidReason = keyof typeof INVALID_REASONS
 
-/** The result of one operation. `expiresAtMs` is in ms since 1970, and absent if the key does not end. */
+/** The result of one operation. `expiresAtMs` is Unix time in ms, and absent if the key does not expire. */
 export type OperationResult =
   | { readonly kind: 'value'; readonly value: Uint8Array; readonly revision: Revision; readonly expiresAtMs?: number }
   /** A `get` has found a collection, whose elements only programs can read. */
@@ -42,8 +42,8 @@ export type OperationResult =
   | { readonly kind: 'delete'; readonly deleted: boolean }
   | { readonly kind: 'add'; readonly sum: bigint; readonly expiresAtMs?: number }
   /**
-   * Of `expire` and `persist`. `revision` is that of the key, which they keep. `hadExpiry`: whether the key was going
-   * to end before.
+   * The result of `expire` and `persist`. `revision` is the key's, unchanged. `hadExpiry`: whether the key had an
+   * expiry before.
    */
   | { readonly kind: 'expiry'; readonly revision: Revision; readonly hadExpiry: boolean; readonly expiresAtMs?: number }
   /** Only with `onFailure: 'continue'`. */
@@ -55,7 +55,7 @@ export interface OperationFields {
   readonly value?: 'required'
   /** A signed 64-bit integer. */
   readonly by?: 'required'
-  /** With `keep` in place of an `Expiry`, the key ends when it was going to. */
+  /** With `keep` in place of an `Expiry`, the key retains its current expiry. */
   readonly expiry?: 'required' | 'optional' | 'optional-or-keep'
 }
 
@@ -67,39 +67,41 @@ type Arguments<Fields> = (Fields extends { value: 'required' } ? { readonly valu
 
 /**
  * How an operation changes its key. A replica implements this (`src/core/kv/evaluation.ts`), and so does the Redis
- * front end, to foresee what a replica will do.
+ * front end, to predict what a replica will do.
  */
 export interface KeyEditor {
-  /** When the key ends if it gets this expiry now, in ms since 1970. Undefined for none. */
+  /** Resolves an expiry to a Unix time in ms. Returns undefined for no expiry. */
   endOf(expiry: Expiry | undefined): number | undefined
   /** Gives the key a value, and a new revision. Without `typeTag` it is a string. */
   put(value: Uint8Array, expiresAtMs: number | undefined, typeTag?: number): void
   delete(): void
-  /** Changes nothing but the expiry. Needs `mayRewrite` first. */
+  /** Changes only the expiry. Call `mayRewrite` first. */
   setExpiry(found: StoredValue, expiresAtMs: number | undefined): void
-  /** Counts the found bytes as written again. False if the transaction has reached its limit of them. */
+  /**
+   * Charges the existing value to the transaction's limit of rewritten bytes. Returns false if the limit is reached.
+   */
   mayRewrite(found: StoredValue): boolean
 }
 
 export interface OperationDefinition<Fields extends OperationFields = OperationFields> {
-  /** On the wire and in logs. It never changes. */
+  /** The operation's code on the wire and in logs. It must never change. */
   readonly number: number
   /** For the OpenAPI document, in the names of the HTTP API. */
   readonly description: string
   /** An operation that is given an `Expiry` needs the time (`hasExpiry`). */
   readonly fields: Fields
-  /** A write goes through the log, and needs the right to write. */
+  /** A write goes through the log, and needs write permission. */
   readonly isWrite: boolean
-  /** Whether it may take more space than it frees. A full disk refuses only these. */
+  /** Whether the operation may use more space than it frees. A full disk rejects only such operations. */
   readonly needsFreeSpace: boolean
   /**
-   * What it does with the bytes of the value that it finds. Those that are `ignored` stay on the disk. Those that are
-   * `returned` or `rewritten` count towards the size of the log entry, and towards the limits of the transaction.
+   * How the operation uses the existing value. `ignored` bytes are not read from disk. `returned` and `rewritten` bytes
+   * count towards the size of the log entry and the transaction's limits.
    */
   readonly foundBytes: 'ignored' | 'read' | 'returned' | 'rewritten'
   /**
    * Must give the same outcome on every replica, and change nothing if the result is `invalid`.
-   * @param found undefined if the key is absent or has ended
+   * @param found undefined if the key is absent or has expired
    */
   evaluate(operation: Arguments<Fields>, found: StoredValue | undefined, key: KeyEditor): OperationResult
 }
@@ -214,7 +216,7 @@ export type Operation = {
   >
 }[OperationName]
 
-/** An operation as it is seen by code that serves all of them. Every `Operation` is one. */
+/** The common supertype of all `Operation`s, for code that handles them generically. */
 export interface AnyOperation {
   readonly op: OperationName
   readonly key: Uint8Array
@@ -228,11 +230,11 @@ export const OPERATION_NAMES = Object.keys(OPERATIONS) as readonly OperationName
 export const definitionOf = (op: OperationName): OperationDefinition => OPERATIONS[op]
 
 export const isWriting = ({ op }: AnyOperation): boolean => OPERATIONS[op].isWrite
-/** Whether its result may have a stored value in it, whose size is not known beforehand. */
+/** Whether the operation's result may contain a stored value, whose size is not known in advance. */
 export const returnsValue = ({ op }: AnyOperation): boolean => OPERATIONS[op].foundBytes === 'returned'
-/** Whether it gives its key a time at which it ends. Its log entry then has to carry the time. */
+/** Whether the operation sets an expiry. Its log entry must then carry the time. */
 export const hasExpiry = ({ expiry }: AnyOperation): boolean => typeof expiry === 'object'
-/** The bytes of the value that it brings along. */
+/** The size in bytes of the operation's value, or 0 if it has none. */
 export const givenValueBytes = ({ value }: AnyOperation): number => value?.length ?? 0
 
 /** Whether an operation with these fields may have this expiry, or none. */
@@ -241,7 +243,7 @@ export function allowsExpiry({ expiry: allowed }: OperationFields, expiry: AnyOp
   return expiry === 'keep' ? allowed === 'optional-or-keep' : allowed !== undefined
 }
 
-/** Puts an operation together. The caller has checked that it has exactly the fields of its definition. */
+/** Builds an operation. The caller has checked that it has exactly the fields of its definition. */
 export function operationOf(
   op: OperationName,
   key: Uint8Array,
@@ -260,7 +262,7 @@ export function operationOf(
 const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/
 const INTEGER_BYTES_MAX = 20
 
-/** The number to which `add` adds, or undefined if the value is not a signed 64-bit integer in decimal. */
+/** Parses a value for `add`. Returns undefined unless it is a signed 64-bit decimal integer. */
 export function integerOf(value: Uint8Array): bigint | undefined {
   const text = value.length > INTEGER_BYTES_MAX ? '' : String.fromCharCode(...value)
   const integer = INTEGER.test(text) ? BigInt(text) : undefined

@@ -1,6 +1,6 @@
 /**
  * Reads other than a plain get. To add a kind: add it to `Query` and `QueryResult` of `kv.proto`, give it a size below,
- * and answer it in `Queries` of src/node.
+ * and serve it in `Queries` of src/node.
  */
 import type { Reader, Writer } from '../types/index.js'
 import { decodeOneof } from '../frames.js'
@@ -31,7 +31,7 @@ export type Query =
   | ScanQuery
   | InfrequentQuery
 
-/** The answer to the query of the same kind. */
+/** The result of the query of the same kind. */
 export type QueryResult =
   | { readonly kind: 'transaction'; readonly result: StoreResult }
   | { readonly kind: 'program'; readonly result: StoreResult }

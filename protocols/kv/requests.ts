@@ -22,7 +22,9 @@ import type { Query } from './queries.js'
 const numberByConsistency = { linearizable: 1, local: 2 } as const satisfies Record<Consistency, number>
 const consistencyByNumber = namesByNumber<Consistency>(numberByConsistency)
 
-/** Rounds down to whole ms, so that the receiver does not wait longer than the client. Returns 0 if no time is left. */
+/**
+ * Rounds down to integer ms, so that the receiver does not wait longer than the client. Returns 0 if no time is left.
+ */
 const wholeTimeoutMs = (timeoutMs: number): number => Math.min(Math.max(Math.floor(timeoutMs), 0), KV_TIMEOUT_MS_MAX)
 
 /** Writes the fields of `GetRequest`, `QueryRequest` or `WriteRequest`. */

@@ -36,7 +36,8 @@ const numberByFailure = {
 const failureByNumber = namesByNumber<KvFailureCode>(numberByFailure)
 
 /**
- * Rounds a read's age (how stale its result can be) up to whole ms, so that no value is reported as fresher than it is.
+ * Rounds a read's age (how stale its result can be) up to integer ms, so that no value is reported as fresher than it
+ * is.
  */
 const wholeAgeMs = (ageMs: number): number => Math.min(Math.ceil(ageMs), Number.MAX_SAFE_INTEGER)
 

@@ -1,7 +1,7 @@
 /**
- * Keys as a backup has them. A replica encodes them, and they reach the file unchanged, so this layout is also that of
- * `docs/how-to/backup.md`, and must not change without a new version of the file format. Numbers are big-endian, with
- * their bytes in parentheses.
+ * The encoding of keys in a backup. A replica encodes them, and they reach the file unchanged, so this layout is also
+ * that of `docs/how-to/backup.md`, and must not change without a new version of the file format. Numbers are
+ * big-endian, with their bytes in parentheses.
  *
  *     kind(1) ‖ bucket(2) ‖ database(2) ‖ key size(2) ‖ value size(3) ‖ expiry(6, only for kind 1) ‖ key ‖ value
  *
@@ -25,7 +25,7 @@ const PART_SIZE_BYTES_MAX = TREE_RECORD_SIZE_BYTES_MAX + 1024
 /** Which part of a collection a saved key is. Each part has the key's expiry. */
 export interface Part {
   readonly type: CollectionType
-  /** From 0. */
+  /** The part's index in its collection, from 0. */
   readonly number: number
   readonly isLast: boolean
 }
@@ -36,12 +36,12 @@ export interface SavedKey {
   readonly key: Uint8Array
   /** Undefined for a deleted key in an incremental backup, and for a lost value in a page of an export. */
   readonly value: Uint8Array | undefined
-  /** In ms since 1970. Undefined if the key does not end. */
+  /** Unix time in ms. Undefined if the key does not expire. */
   readonly expiresAtMs: number | undefined
   readonly part?: Part
 }
 
-/** Whether it counts as a key: it is a string, or the first part of a collection. */
+/** Whether a saved key counts as a new key: a string, or the first part of a collection. */
 export const beginsKey = ({ part }: { readonly part?: Part | undefined }): boolean => (part?.number ?? 0) === 0
 
 export const savedKeyBytes = ({ key, value, expiresAtMs, part }: SavedKey): number =>
@@ -58,7 +58,7 @@ export const compareSavedKeys = (left: SavedKey, right: SavedKey): number =>
   Buffer.compare(left.key, right.key) ||
   (left.part?.number ?? 0) - (right.part?.number ?? 0)
 
-/** Needs `savedKeyBytes` of room. @returns where the key ends */
+/** Writes a key, which needs `savedKeyBytes` of space. @returns the offset after the key */
 export function writeSavedKey(
   bytes: Buffer,
   at: number,
@@ -95,7 +95,7 @@ export class SavedKeyCursor {
   isDeleted = false
   expiresAtMs: number | undefined
   part: Part | undefined
-  /** Where in `bytes` its head, its key and its value begin, and where it ends. */
+  /** Offsets in `bytes` of the current entry's header, key, value and end. */
   start = 0
   keyAt = 0
   valueAt = 0

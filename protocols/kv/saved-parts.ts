@@ -13,7 +13,7 @@ import type { ByteString, Words } from './programs.js'
  */
 export type Element = Words
 
-/** A master adds a part without a pause. A single element may be larger. */
+/** The limits of one part, which a master adds without yielding. A single element may be larger. */
 const PART_MAX = { count: 512, bytes: 128 * 1024 } as const
 const LONG = 0xff
 
@@ -28,7 +28,8 @@ export function encodeElement(element: Element): ByteString {
 }
 
 /**
- * Takes as many elements as fit into one part. Only they decide where it ends, so equal collections have equal parts.
+ * Takes as many elements as fit into one part. The boundary depends only on the elements, so equal collections have
+ * equal parts.
  * @param encodedAt gives the elements from `from` (included) to `to` (excluded), as `encodeElement` makes them
  */
 export function cutPart(

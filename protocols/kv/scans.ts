@@ -1,7 +1,7 @@
 /**
  * The queries for many buckets at once: scans and counts. Each goes to the partition that has the first of its
- * `buckets`, and is answered for as many of them as that partition has. So it does not matter how the sender believes
- * the buckets to be divided among partitions.
+ * `buckets`, and is served for as many of them as that partition has. So it does not matter how the sender believes the
+ * buckets to be divided among partitions.
  */
 import { DecodeError } from '../types/index.js'
 import type { Bucket, BucketRange, Reader, Revision, Writer } from '../types/index.js'
@@ -30,7 +30,7 @@ export interface ScanQuery {
   readonly reverse: boolean
   /** `bytes`: the keys of all buckets in one order. `any`: one bucket after the other, from the first on. */
   readonly order: 'bytes' | 'any'
-  /** The scan continues behind this key: in all buckets, or with the order `any` in the first one. */
+  /** The scan continues after this key: in all buckets, or with the order `any` in the first one. */
   readonly after: Uint8Array | undefined
   readonly withValues: boolean
   /** 1 to `SCAN_COUNT_MAX`. */
@@ -42,7 +42,7 @@ export interface ScanQuery {
 export interface FoundKey {
   readonly key: Uint8Array
   readonly revision: Revision
-  /** Absent if the query did not ask for values, if this one is lost, or if there is `type` or `valueBytes`. */
+  /** Absent if the query did not request values, if the value is lost, or if there is `type` or `valueBytes`. */
   readonly value?: Uint8Array
   /** Only for a collection. */
   readonly type?: CollectionType
@@ -56,9 +56,9 @@ export interface FoundKey {
 
 export interface ScanResult {
   readonly kind: 'scan'
-  /** Fewer than the limits allow if the replica has spent too long on keys that have ended. */
+  /** May be fewer than the limits allow, if the replica spent too long skipping expired keys. */
   readonly keys: readonly FoundKey[]
-  /** The last bucket that the result is about. */
+  /** The last bucket that the result covers. */
   readonly last: Bucket
   /**
    * The `after` with which to continue: in the same buckets, or with the order `any` in `last`. Undefined if these
@@ -269,7 +269,7 @@ export const foundHead = (
   expiresAtMs: number | undefined
 ): FoundKey => (expiresAtMs === undefined ? { key, revision, valueBytes } : { key, revision, valueBytes, expiresAtMs })
 
-/** Leaves out the fields that are undefined, without the cost of `...` for each key. */
+/** Builds a `FoundKey`. Omits undefined fields, without the cost of an object spread for each key. */
 export function foundKey(
   key: Uint8Array,
   revision: Revision,

@@ -54,7 +54,7 @@ export function writeTransaction(
   if (idempotencySequence !== undefined) writer.uint(6, idempotencySequence)
 }
 
-/** Equal transactions give equal bytes. */
+/** The encoding is canonical: equal transactions give equal bytes. */
 export function encodeTransaction(transaction: Transaction): Buffer {
   const writer = new Writer(transactionSizeGuess(transaction))
   writeTransaction(writer, transaction)

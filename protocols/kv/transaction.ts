@@ -1,18 +1,15 @@
-/**
- * What a partition's log says about data: transactions, and their results. `src/core/kv/DESIGN.md`, "Transactions",
- * says how they are evaluated.
- */
+/** Transactions and their results. `src/core/kv/DESIGN.md`, "Transactions", says how they are evaluated. */
 import type { Bucket, Revision } from '../types/index.js'
 import type { BlockResult } from './blocks.js'
 import { givenValueBytes, isWriting } from './operations.js'
 import type { InvalidReason, Operation, OperationResult } from './operations.js'
 
-/** A condition of a transaction. A key that has ended counts as absent. */
+/** A condition of a transaction. An expired key counts as absent. */
 export type Check =
   | { readonly kind: 'absent' | 'present'; readonly key: Uint8Array }
   /**
-   * Renewing a key keeps its revision. To notice that too, give `expiresAtMs`: the key must still end at this time, or
-   * `never`.
+   * Renewing a key keeps its revision. To notice that too, give `expiresAtMs`: the key must still expire at this time,
+   * or `never`.
    */
   | {
       readonly kind: 'revision'
@@ -31,7 +28,9 @@ export interface Transaction {
   readonly database: number
   readonly checks: readonly Check[]
   readonly operations: readonly Operation[]
-  /** What an impossible operation does. `abort`: nothing changes. `continue`: the other operations hold. */
+  /**
+   * What happens if an operation is invalid. `abort`: nothing changes. `continue`: the other operations take effect.
+   */
   readonly onFailure: 'abort' | 'continue'
   /**
    * 1 to 128 bytes. For ten minutes, the same transaction with the same key gets the first result, through any node,
@@ -39,9 +38,9 @@ export interface Transaction {
    */
   readonly idempotencyKey?: Uint8Array
   /**
-   * From 1. Makes the idempotency key a slot, which its client uses for one transaction after another. A higher
-   * sequence number than the slot's newest is a new transaction, the same is a repetition, and a lower one is refused.
-   * Each bucket has its own slots, which are apart from the keys without a sequence number.
+   * Starts at 1. Turns the idempotency key into an idempotency slot, which a client reuses for successive transactions.
+   * A number above the slot's newest is a new transaction, the same number is a retry, and a lower one is rejected.
+   * Each bucket has its own slots, separate from idempotency keys without a sequence number.
    */
   readonly idempotencySequence?: number
 }
@@ -49,8 +48,8 @@ export interface Transaction {
 export type TransactionResult =
   /**
    * `revision` is that of all keys that the transaction changed. If it changed none, it is the partition's newest
-   * revision. `results` has one result for each operation. It is undefined if the transaction was repeated, and its
-   * first answer was too large or too old to be kept.
+   * revision. `results` has one result for each operation. It is undefined if the transaction was retried, and its
+   * first result was too large or too old to be kept.
    */
   | {
       readonly kind: 'committed'
@@ -66,17 +65,21 @@ export type TransactionResult =
   | { readonly kind: 'invalid'; readonly operation: number; readonly reason: InvalidReason }
   /**
    * Nothing changed: the idempotency key belongs to another transaction, or the partition has no capacity for more
-   * idempotency keys, or the slot has a higher sequence number. In the last case an earlier copy may have been applied.
+   * idempotency keys, or the slot has a higher sequence number. In the last case an earlier attempt may have been
+   * applied.
    */
   | { readonly kind: 'refused'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' | 'superseded' }
 
 export interface ProgramResult {
   readonly kind: 'program'
-  /** That of all keys that the program has changed, or else the partition's newest. */
+  /** The revision of all keys that the program changed, or the partition's newest if it changed none. */
   readonly revision: Revision
-  /** An encoded `ProgramOutput`. Undefined if the program was repeated, and its output is no longer kept. */
+  /** An encoded `ProgramOutput`. Undefined if the program was retried, and its output is no longer kept. */
   readonly output: Uint8Array | undefined
-  /** Whether blocked commands are about to run in its bucket. Any later program that writes will run after them. */
+  /**
+   * Whether blocked commands are about to run in the program's bucket. Any later program that writes will run after
+   * them.
+   */
   readonly hasOffers: boolean
 }
 

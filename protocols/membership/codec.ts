@@ -69,7 +69,7 @@ function readProbe(reader: Reader): { readonly header: ProbeHeader; readonly tar
         time.askedMs = reader.uint()
         break
       case 7:
-        time.clock = clockReadingCodec.read(reader) as ClockReading // it has no value that could be unknown
+        time.clock = clockReadingCodec.read(reader) as ClockReading // never undefined: it has no enum field
         break
       default:
         reader.skip()
@@ -170,8 +170,8 @@ export const encodeMembershipFrames = (messages: readonly MembershipMessage[]): 
 export const decodeMembershipFrame = (payload: Uint8Array): MembershipMessage[] => decodeFrame(codec, payload)
 
 /**
- * Whether the frame contains an answer that its receiver waits for: a nack, or an ack of a ping. (An ack with sequence
- * 0 answers no ping, and only spreads updates.) Returns false for a frame that cannot be decoded.
+ * Whether the frame contains a response that its receiver waits for: a nack, or an ack of a ping. (An ack with sequence
+ * 0 acknowledges no ping, and only spreads updates.) Returns false for a frame that cannot be decoded.
  */
 export function holdsAnswer(payload: Uint8Array): boolean {
   try {

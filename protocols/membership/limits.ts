@@ -14,7 +14,7 @@ export const SYNC_RECORD_COUNT_MAX = 1024
  */
 export const DIGEST_VERSION_COUNT_MAX = SYNC_RECORD_COUNT_MAX
 /**
- * Maximum number of member records piggybacked as gossip on one probe or its answer. SWIM and memberlist send about
+ * Maximum number of member records piggybacked as gossip on one probe or its response. SWIM and memberlist send about
  * six.
  */
 export const PROBE_UPDATE_COUNT_MAX = 32

@@ -29,9 +29,9 @@ export interface MemberRecord {
   readonly accuser?: PeerId | undefined
 }
 
-/** The common fields of probes and their answers. */
+/** The common fields of probes and their responses. */
 export interface ProbeHeader {
-  /** The number of the ping, repeated in its answer; unique per sender and generation. */
+  /** The number of the ping, echoed in its response; unique per sender and generation. */
   readonly sequence: number
   /** The epoch (version) of the sender's cluster map, or 0 if it has no map yet. */
   readonly epoch: Epoch
@@ -42,9 +42,9 @@ export interface ProbeHeader {
   readonly durableBatch: BatchNumber
   /** Member records that are spread by gossip. */
   readonly updates: readonly MemberRecord[]
-  /** Only in a ping: asks for the receiver's clock (`ClockReading`). */
+  /** Only in a ping: requests the receiver's clock (`ClockReading`). */
   readonly askedMs?: number
-  /** Only in an ack: the answer to `askedMs`. */
+  /** Only in an ack: the clock reading that the ping requested with `askedMs`. */
   readonly clock?: ClockReading
 }
 

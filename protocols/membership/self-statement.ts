@@ -8,7 +8,7 @@ const TAG = 'gokeydb/membership/self-statement/1'
  * The bytes that a member signs to announce itself or, if `health` is `left`, its departure. They are a `SelfStatement`
  * of membership.proto with every field present and in order, so that equal statements have equal bytes. The cluster's
  * id is not included, because a node must be able to sign before it belongs to a cluster. Nor is the id needed: a node
- * never belongs to more than one cluster. Nothing is checked here: a malformed or oversized record is refused when it
+ * never belongs to more than one cluster. Nothing is checked here: a malformed or oversized record is rejected when it
  * is decoded or received.
  */
 export function encodeSelfStatement(record: Omit<MemberRecord, 'signature'>): Uint8Array {

@@ -4,7 +4,7 @@ import { pubSubFrameCodec } from './codecs.generated.js'
 import { PUBSUB_FRAME_SIZE_BYTES_MAX } from './limits.js'
 import type { LinkItem, PubSubFrame } from './types.generated.js'
 
-/** More than the tags and lengths of an item take, and about what it takes in memory besides its bytes. */
+/** An upper bound on an item's tags and lengths, and an estimate of its memory overhead. */
 const ITEM_OVERHEAD_BYTES = 64
 const HEADER_BYTES_MAX = 384
 

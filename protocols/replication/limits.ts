@@ -36,7 +36,7 @@ export const REPLICATION_FRAME_SIZE_BYTES_MAX = 8 * MIB
 
 /**
  * If the messages to be sent add up to more bytes than this, they are spread over several frames. A frame of this size
- * is large enough to be sent efficiently (`docs/internals/measured.md`, "Many messages in one send"), and small enough
+ * is large enough to be sent efficiently (`docs/internals/measurements.md`, "Message batching"), and small enough
  * to be decoded in a few ms.
  */
 export const REPLICATION_FRAME_SIZE_BYTES_TARGET = MIB

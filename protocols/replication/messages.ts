@@ -53,8 +53,8 @@ export type ReplicationMessage =
       readonly prevTerm: Term
       readonly commitIndex: LogIndex
       /**
-       * A number that the leader raises, for example for each batch of reads. The follower repeats the number in its
-       * answer. This proves that the follower still recognized this leader after the number was raised. ReadIndex and
+       * A number that the leader raises, for example for each batch of reads. The follower echoes the number in its
+       * reply. This proves that the follower still recognized this leader after the number was raised. ReadIndex and
        * check-quorum depend on this proof.
        */
       readonly round: number
@@ -68,15 +68,15 @@ export type ReplicationMessage =
        */
       readonly quiesceSession: number
       /**
-       * The newest `round` for which the leader has the receiver's answer, or 0 if the leader does not report one. The
-       * receiver uses this to bound the staleness of local reads. Suppose the receiver sent that answer at time T. The
-       * leader filled in `commitIndex` after the answer had arrived. So once the receiver has applied all entries up to
+       * The newest `round` for which the leader has the receiver's reply, or 0 if the leader does not report one. The
+       * receiver uses this to bound the staleness of local reads. Suppose the receiver sent that reply at time T. The
+       * leader filled in `commitIndex` after the reply had arrived. So once the receiver has applied all entries up to
        * `commitIndex`, its state includes everything committed up to the time T minus `quorumAgeMs`.
        */
       readonly heardRound: number
       /**
-       * The time in ms from the leader's last contact with a quorum to the arrival of the answer to `heardRound`. It is
-       * 0 if the leader has had contact with a quorum since that answer arrived.
+       * The time in ms from the leader's last contact with a quorum to the arrival of the reply to `heardRound`. It is
+       * 0 if the leader has had contact with a quorum since that reply arrived.
        */
       readonly quorumAgeMs: number
     }
@@ -86,12 +86,12 @@ export type ReplicationMessage =
       readonly term: Term
       readonly accepted: boolean
       /**
-       * If accepted, the last index up to which the log matches the leader's and is durable. If refused, the last index
-       * at which the logs might match.
+       * If accepted, the last index up to which the log matches the leader's and is durable. If rejected, the last
+       * index at which the logs might match.
        */
       readonly index: LogIndex
       /**
-       * If refused, the term of the entry at `index`, so that the leader finds the last common entry quickly (thesis
+       * If rejected, the term of the entry at `index`, so that the leader finds the last common entry quickly (thesis
        * section 3.5). Otherwise 0.
        */
       readonly hintTerm: Term
@@ -150,7 +150,7 @@ export type ReplicationMessage =
   | { readonly kind: 'lost'; readonly partition: PartitionId; readonly term: Term }
   /** Leadership transfer: the receiver should start an election now (thesis section 3.10). */
   | { readonly kind: 'timeout-now'; readonly partition: PartitionId; readonly term: Term }
-  /** A follower asks its leader for a read index. One `id` stands for all reads that wait for the same answer. */
+  /** A follower requests a read index from its leader. One `id` covers all reads that wait for the same reply. */
   | {
       readonly kind: 'read-request'
       readonly partition: PartitionId

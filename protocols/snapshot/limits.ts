@@ -1,7 +1,10 @@
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const SNAPSHOT_PROTOCOL = '/gokeydb/snapshot/1.0.0'
 
-/** A receiver refuses with this reason if it has to delete its old copy first, and the header lacks `isVerified`. */
+/**
+ * A receiver rejects a snapshot with this reason if it has to delete its old replica first, and the header lacks
+ * `isVerified`.
+ */
 export const SNAPSHOT_NOT_VERIFIED = 'the old copy has to be deleted first, so the sender has to verify its own'
 
 const KIB = 1024

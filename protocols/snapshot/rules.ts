@@ -1,4 +1,4 @@
-/** What `snapshot.proto` cannot state: the functions that its options name. */
+/** The validation and conversion functions that the options in `snapshot.proto` name. */
 import { findConfigurationProblem } from '../replication/index.js'
 import type { Conversion, FieldCodec } from '../table-codec.js'
 import { checkCatalog, DecodeError, readCatalog, SYSTEM_PARTITION, writeCatalog } from '../types/index.js'

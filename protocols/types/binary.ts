@@ -5,7 +5,7 @@ import { viewOf } from './views.js'
 
 /**
  * The protobuf wire format (protobuf.dev, "Encoding"), hand-written: encoding is three times and decoding seven times
- * as fast as with a generated codec (`docs/internals/measured.md`, "Protobuf by hand"). Only wire types 0 (varint) and
+ * as fast as with a generated codec (`docs/internals/measurements.md`, "Protobuf codecs"). Only wire types 0 (varint) and
  * 2 (length-delimited) are used. Unknown fields of types 0, 1, 2 and 5 are skipped, so that newer nodes can add fields.
  */
 
@@ -28,7 +28,7 @@ const VARINT_SIZE_BYTES_MAX = 10
 const VARINT_WRITTEN_SIZE_BYTES_MAX = 8
 
 /**
- * The place value of a varint's eighth byte. `Reader.varint` refuses a ninth byte, because numbers up to 2^53 - 1 need
+ * The place value of a varint's eighth byte. `Reader.varint` rejects a ninth byte, because numbers up to 2^53 - 1 need
  * at most eight.
  */
 const SCALE_MAX = 2 ** 49

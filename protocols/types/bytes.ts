@@ -8,6 +8,6 @@ export interface ByteParts {
 /** A sequence of bytes in one buffer, or in several. */
 export type Bytes = Uint8Array | ByteParts
 
-/** Returns the bytes in one buffer. They are only copied if they lie in several. */
+/** Returns the bytes in one buffer. They are only copied if they span several. */
 export const joinBytes = (bytes: Bytes): Uint8Array =>
   bytes instanceof Uint8Array ? bytes : Buffer.concat(bytes.parts, bytes.length)

@@ -1,7 +1,7 @@
 import { DecodeError, type Reader, type Writer } from './binary.js'
 import { BUCKET_COUNT, toBucket, type Bucket, type BucketRange } from './ids.js'
 
-/** What one bucket holds of one database. */
+/** The counters of one database in one bucket. */
 export interface DatabaseCounts {
   readonly bucket: Bucket
   readonly database: number
@@ -10,7 +10,7 @@ export interface DatabaseCounts {
   /** The keys of this generation, and the bytes of these keys and their values. */
   readonly keyCount: number
   readonly sizeBytes: number
-  /** The same for the keys of older generations that are still on the disk. */
+  /** The key count and bytes of older generations that are still on disk. */
   readonly clearedCount: number
   readonly clearedBytes: number
 }
@@ -18,28 +18,28 @@ export interface DatabaseCounts {
 /** The bytes of one bucket's records that hold no client's key. */
 export interface BucketCounts {
   readonly bucket: Bucket
-  /** The order of keys by expiry. It is 0 exactly if nothing in the bucket is going to end. */
+  /** Bytes of the expiry index. 0 if and only if nothing in the bucket has an expiry. */
   readonly expiryBytes: number
   readonly idempotencyBytes: number
 }
 
-/** What one bucket holds of one database's collections besides their keys' own records. */
+/** The counters of one database's tree records in one bucket. The collections' root records are excluded. */
 export interface TreeCounts {
   readonly bucket: Bucket
   readonly database: number
-  /** The records of trees, also of deleted ones that are still on the disk. Never 0. */
+  /** Bytes of tree records, including those of deleted trees that are still on disk. Never 0. */
   readonly treeBytes: number
-  /** How many records say where such deleted trees are. */
+  /** The number of garbage records, which point to deleted trees. */
   readonly garbageCount: number
 }
 
 /**
  * A partition's logged time, and the counts of everything beyond plain keys. The lists are sorted by bucket, and leave
- * out what is all 0. Generation 0 of database 0 has no entry: its keys are what the other entries leave of the
- * partition's keys.
+ * out what is all 0. Generation 0 of database 0 has no entry: its count is the partition's total minus all other
+ * entries.
  */
 export interface Catalog {
-  /** In ms since 1970. */
+  /** The partition's logged time, as Unix time in ms. */
   readonly timeMs: number
   readonly databases: readonly DatabaseCounts[]
   readonly buckets: readonly BucketCounts[]
@@ -49,9 +49,9 @@ export interface Catalog {
   readonly forgottenMs?: number
 }
 
-/** Stands in place of a bucket if `forgottenMs` follows. */
+/** A sentinel bucket number: `forgottenMs` follows. */
 const END_OF_BUCKETS = BUCKET_COUNT
-/** Stands in place of a bucket if `TreeCounts` follow. */
+/** A sentinel bucket number: `TreeCounts` follow. */
 const TREE_COUNTS = BUCKET_COUNT + 1
 
 /** Writes a catalog as a run of varints, because there may be 66,560 entries. */

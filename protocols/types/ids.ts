@@ -15,7 +15,7 @@ export type NodeName = Brand<string, 'NodeName'>
  * number.
  */
 export type MemberId = Brand<number, 'MemberId'>
-/** 32 lower-case hex digits, drawn at random when a cluster is founded. */
+/** 32 lower-case hex digits, drawn at random when a cluster is bootstrapped. */
 export type ClusterId = Brand<string, 'ClusterId'>
 /** A partition's number, from 0. It never changes and is never reused. `SYSTEM_PARTITION` is one of these numbers. */
 export type PartitionId = Brand<number, 'PartitionId'>

@@ -14,7 +14,7 @@ export const LINEAGE_MARK_MAX = 2 ** 48
  * mark, later starts add none until a peer has accepted a process that runs on this disk.
  *
  * A peer stores the newest mark of each disk that it accepts, and later compares the node's lineage with that mark
- * (`descentOf`). It does not store the mark of a copy that it refuses. Otherwise that copy would match the stored mark
+ * (`descentOf`). It does not store the mark of a copy that it rejects. Otherwise that copy would match the stored mark
  * at its next start and be accepted.
  */
 export interface Lineage {
