@@ -41,7 +41,7 @@ export interface SimArguments {
   readonly nodes: number | undefined
 }
 
-/** What commander has parsed. */
+/** The options as commander returns them. */
 type Parsed = Pick<SimArguments, 'scenario' | 'report' | 'shrink' | 'jobs' | 'fresh' | 'progress' | 'nodes'> &
   Partial<Record<'list' | 'json' | 'trace' | 'firstFailure' | 'kept' | 'keep' | 'only', true>> &
   Partial<Record<'seeds' | 'time' | 'ops', number>> & { seed?: string; from: number; store?: Workload | true }
@@ -86,7 +86,7 @@ function createCommand(): Command {
 
 export const formatUsage = (): string => createCommand().helpInformation()
 
-/** @returns the arguments, or what is wrong with them */
+/** @returns the arguments, or an error message */
 export function parseArguments(args: readonly string[]): SimArguments | { readonly problem: string } {
   const command = createCommand()
   try {
@@ -96,7 +96,7 @@ export function parseArguments(args: readonly string[]): SimArguments | { readon
     throw error
   }
   const given = command.opts<Parsed>()
-  // By the source, not the value: commander reads `--no-copies` as `copies: false`.
+  // Tests each option's source, not its value: commander parses `--no-replicas` as `replicas: false`.
   const profiles = PROFILES.map(({ name }) => name).filter(
     (name) => command.getOptionValueSource(new Option(`--${name}`).attributeName()) === 'cli'
   )

@@ -56,7 +56,7 @@ function list(json: boolean): number {
 }
 
 /**
- * Returns the simulation runs that the arguments ask for or, if the given scenario file cannot be loaded, its errors.
+ * Returns the simulation runs that the arguments select or, if the given scenario file cannot be loaded, its errors.
  */
 export function jobsOf(
   args: SimArguments

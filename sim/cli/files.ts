@@ -29,7 +29,7 @@ export function scenarioFiles(directory: string): string[] {
 }
 
 /**
- * Reads a scenario file. Returns the scenario, or one line per problem, in the form `file:line:column: what is wrong`.
+ * Reads a scenario file. Returns the scenario, or one line per error, in the form `file:line:column: what is wrong`.
  */
 export function loadScenario(path: string): { readonly scenario: Scenario } | { readonly problems: readonly string[] } {
   let text: string

@@ -33,7 +33,7 @@ export interface JobResult {
   readonly traceHash: string
   readonly virtualUs: number
   readonly operations: number
-  /** The run's profiles, and how often its clients, faults and logs did what. */
+  /** Counters by name: the run's profiles, and the events of its clients, faults and logs. */
   readonly totals: Readonly<Record<string, number>>
   /** The scenario's options as JSON, with the list of steps replaced by its length. */
   readonly options: string

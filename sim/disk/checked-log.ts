@@ -25,13 +25,13 @@ const NO_FAULTS = new ReadFaults()
 export interface Batch {
   /** The array that the node has passed. */
   readonly operations: readonly DiskOperation[]
-  /** The same in memory of its own, so that it shows if the node changes what it has given to the disk. */
+  /** A deep copy of `operations`, used to detect that the node mutates a batch after submitting it. */
   readonly copy: readonly DiskOperation[]
 }
 
-/** What a `CheckedLog` needs of the disk that outlives it. */
+/** The simulated disk under a `CheckedLog`. The disk outlives the log's process. */
 export interface LogHost {
-  /** What readers must get. */
+  /** The expected contents, to which reads are compared. */
   readonly model: ByteMap
   /** Whether a record in this range was altered in the database, so that a reader may get anything for it. */
   isAltered(range: KeyRange): boolean
@@ -64,7 +64,7 @@ export function difference(found: readonly DiskEntry[], expected: readonly DiskE
 
 /**
  * The `SegmentLog` of one process, with every read compared to a model. The cluster's invariants alone would miss many
- * bugs of the log, because a node replaces what it cannot read with a copy from another node.
+ * bugs of the log, because a node repairs unreadable data from another replica.
  */
 export class CheckedLog implements OpenDisk {
   readonly batchBytesMax: number
@@ -73,7 +73,7 @@ export class CheckedLog implements OpenDisk {
   /** The batches that were not acknowledged, oldest first. */
   readonly #pending: Batch[] = []
   readonly #readViews = new WeakMap<ReadView, { readonly real: ReadView; readonly model: ByteMap }>()
-  /** Each rejects a promise that waits for a file. */
+  /** The `reject` functions of promises that wait for a file read. */
   readonly #waiting = new Set<(error: DiskError) => void>()
   #ended: DiskError | undefined
 
@@ -182,8 +182,8 @@ export class CheckedLog implements OpenDisk {
   }
 
   /**
-   * Fails when the process ends: its reads are never answered then, and the world would wait for this promise after
-   * every event.
+   * Returns the next item. Rejects when the process ends: its reads then never complete, and the simulation would await
+   * this promise after every event.
    */
   async #next<Item>(items: AsyncIterator<Item, void>): Promise<IteratorResult<Item, void>> {
     return await new Promise((resolve, reject) => {
@@ -220,7 +220,7 @@ export class CheckedLog implements OpenDisk {
         else {
           for (const [at, { entries, unlimited }] of expected.entries()) {
             const given = found[at]?.entries ?? []
-            // Heads are small, so more of them may fit into a read.
+            // A read of only the values' heads may return more entries, because heads are small.
             this.#compare(
               'a range read',
               reads[at] as RangeRead,

@@ -1,4 +1,4 @@
-/** What can happen to one record of a client on the real log. */
+/** Injects corruption into a single client record in the production log. */
 import type { Prng } from '../../src/base/index.js'
 import { toRevision } from '../../src/base/index.js'
 import { decodeValueRecord, encodeValueRecord } from '../../src/core/disk-format/index.js'
@@ -15,8 +15,9 @@ export const isForgery = (harm: string): boolean => FORGERIES.some((each) => eac
 const FAR_EXPIRY_MS = 2 ** 44
 
 /**
- * Harms a record that the database has. What a start replays is never touched: the node would refuse to start.
- * @returns a function that takes the harm back, or undefined if this harm does not apply to the record
+ * Corrupts a record that is in the database. Data that is replayed at startup is never touched, because the node would
+ * refuse to start.
+ * @returns an undo function, or undefined if this kind of corruption does not apply to the record
  */
 export function doHarm(
   { database, files }: { readonly database: VirtualDisk; readonly files: VirtualFiles },

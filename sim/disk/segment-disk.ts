@@ -33,33 +33,33 @@ export interface SegmentDiskOptions extends MediumHooks {
   readonly defer: DeferStep
   readonly events: EventQueue
   readonly random: Prng
-  /** The log has broken the contract of `Disk`. */
+  /** Called when the log violates the contract of `Disk`. */
   readonly broken: (text: string) => void
 }
 
 /**
- * A disk on which processes run the real `SegmentLog`. What it inherits is that log's database, beside which it has the
- * files. The hooks, `contents` and `image` show a model of what the node has stored, without references or damage.
- * Records are damaged by `harm` only, and `lie` is not supported.
+ * A disk on which processes run the real `SegmentLog`. The inherited `VirtualDisk` is the log's database, and this
+ * class adds the segment files. The hooks, `contents` and `image` show a model of what the node has stored, without
+ * references or damage. Records are damaged by `harm` only, and `lie` is not supported.
  */
 export class SegmentDisk extends VirtualDisk {
-  /** What `contents` shows for a record. */
+  /** If set, transforms each value before `contents` returns it. */
   asWritten: ((key: Uint8Array, value: Uint8Array) => Uint8Array) | undefined
   readonly #options: SegmentDiskOptions
   readonly #files: VirtualFiles
   readonly #counts: Record<string, number> = {}
-  /** The errors that faults have asked for. */
+  /** The errors that were injected on purpose. */
   readonly #planted = new Set<DiskError | undefined>()
   /** Undefined until a log has opened the database. */
   #model: ByteMap | undefined
   #process: CheckedLog | undefined
-  /** The log of `#process`. While there is none, one that only `badRecords` reads. */
+  /** The log of `#process`. While no process runs, a log that only `badRecords` reads. */
   #log: SegmentLog | undefined
   /** Once this is true, reads may fail as `corrupt`. */
   #isHarmed = false
   /** The keys whose records were ever altered in the database, by `idOf`. */
   readonly #altered = new Set<string>()
-  /** The steps of the files that wait for the end of a stall; undefined if there is no stall. */
+  /** File operations that wait for a disk stall to end; undefined if the disk is not stalled. */
   #stalled: Array<() => void> | undefined
   /** While true, reads call back at once. */
   #isScanning = false
@@ -85,7 +85,7 @@ export class SegmentDisk extends VirtualDisk {
     }, options.random)
   }
 
-  /** What has happened, and how often. */
+  /** Event counters, by name. */
   get counts(): Readonly<Record<string, number>> {
     const { created, recycled, removed } = this.#files.counts
     return { ...this.#counts, 'files made': created, 'files recycled': recycled, 'files removed': removed }
@@ -108,7 +108,7 @@ export class SegmentDisk extends VirtualDisk {
       broken,
       count: this.#count,
       isAltered: (range) => this.#alteredIn(range).length > 0,
-      // As `SegmentLog.loadOrReport` does.
+      // Handles damaged records like `SegmentLog.loadOrReport`.
       scan: (range) =>
         this.#scan(log, range).map((entry) => {
           const bytes = entry.damage && log.remainsOf(entry.key)
@@ -132,7 +132,8 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * The sizes from which bytes stay in a segment are those of production, because nodes divide their records by them.
+   * Opens the log. The size thresholds for keeping values in a segment are the production ones, because nodes divide
+   * their records by them.
    * @throws {DiskError}
    */
   #openLog(): SegmentLog {
@@ -197,7 +198,9 @@ export class SegmentDisk extends VirtualDisk {
     return found instanceof DiskError || (found instanceof Uint8Array && found.length !== length)
   }
 
-  /** @returns a function that takes the harm back, or undefined if this harm does not apply to the record */
+  /**
+   * Corrupts a record. @returns an undo function, or undefined if this kind of corruption does not apply to the record
+   */
   harm(harm: Harm, key: Uint8Array, random: Prng): (() => void) | undefined {
     const value = this.get(key)
     const parts = { database: this, files: this.#files }
@@ -231,7 +234,7 @@ export class SegmentDisk extends VirtualDisk {
     super.clear(range, done)
   }
 
-  /** A database that has all values itself, so that the start after `restore` needs no files. */
+  /** Returns an image with all values inline, so that a start after `restore` needs no segment files. */
   override image(): DiskImage {
     return this.#model?.fork() ?? super.image()
   }

@@ -52,7 +52,7 @@ export const AVAILABLE_BYTES = 1024 ** 3
 /** The content of a disk at one moment, for `restore`: an old backup, or another node's disk. */
 export type DiskImage = ByteImage
 
-/** A disk as one process has it. */
+/** One process's handle to a disk. */
 export type OpenDisk = Disk & Pick<VirtualDisk, 'entries'>
 
 /**
@@ -62,7 +62,7 @@ export type OpenDisk = Disk & Pick<VirtualDisk, 'entries'>
  * the range may overtake it. Once a write has failed, all writes fail until `crash` ends the process. Keys and values
  * are stored by reference, so the caller must not change them.
  *
- * Lasting faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the
+ * Persistent faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the
  * machine: they outlast the process, and must be turned off explicitly. A damaged record remains until it is written
  * again.
  */

@@ -6,7 +6,7 @@ import type { DiskDone, SegmentFiles, SegmentRead } from '../../src/ports/index.
 /** Far smaller than a real sector, so that small records tear too. */
 const SECTOR_BYTES = 64
 
-/** What a disk may do wrong without reporting it. The first two happen to the next write. */
+/** The kinds of silent file corruption. The first two affect the next write. */
 export const FILE_DAMAGES = [
   'lost-write',
   'misdirected-write',
@@ -19,8 +19,8 @@ export type FileDamage = (typeof FILE_DAMAGES)[number]
 
 class VirtualFile {
   /**
-   * What processes read, and what is left after a power failure. Both have the same length, which is at least
-   * `sizeBytes`.
+   * `cached` is the content that processes read, and `durable` the content that survives a power failure. Both have the
+   * same length, at least `sizeBytes`.
    */
   cached = Buffer.alloc(0)
   durable = Buffer.alloc(0)
@@ -38,7 +38,7 @@ class VirtualFile {
     this.durableSizeBytes = Math.max(this.durableSizeBytes, end)
   }
 
-  /** Any of the sectors that were not durable may be, and so may the new size. */
+  /** Simulates a power failure. Each unsynced sector may or may not survive, and so may the new file size. */
   losePower(random: Prng): void {
     const keptShare = random.below(9)
     if (!this.cached.equals(this.durable)) {
@@ -69,13 +69,13 @@ export class VirtualFiles implements SegmentFiles {
   readonly #defer: (step: () => void, isRead: boolean) => void
   readonly #random: Prng
   readonly #files = new Map<number, VirtualFile>()
-  /** Each takes back a change of a name that is not durable yet. */
+  /** Undo functions for the directory changes that are not durable yet. */
   #unsynced: Array<() => void> = []
   #nextDamage: FileDamage | undefined
   #lastWrite: { readonly segment: number; readonly offset: number; readonly bytes: Buffer } | undefined
   #bytesBefore: Buffer = Buffer.alloc(0)
   #isWriting = false
-  /** The first step of the write in progress, until it is taken. */
+  /** Copies the write in progress to the page cache. Undefined once that has happened. */
   #toCache: (() => void) | undefined
   #session = 0
 
@@ -152,13 +152,16 @@ export class VirtualFiles implements SegmentFiles {
     })
   }
 
-  /** Lets the write in progress, or a part of it, reach the cache now, unless it has. */
+  /** Copies all or part of the write in progress to the page cache, if that has not happened yet. */
   cacheWrite(): void {
     this.#toCache?.()
     this.#toCache = undefined
   }
 
-  /** Half of the time onto the previous record, where it looks most like the right one. */
+  /**
+   * Writes the bytes to a wrong position. Half of the time that is the previous record's, where the error is hardest to
+   * detect.
+   */
   #misdirect(bytes: Buffer): void {
     const [segment, file] = this.#anyFile()
     const to =
@@ -203,7 +206,7 @@ export class VirtualFiles implements SegmentFiles {
 
   /**
    * Ends the process. If it was only killed, its unfinished write stays in the cache, and the next power failure may
-   * still take it.
+   * still lose it.
    */
   crash(how: 'killed' | 'without power'): void {
     this.#session++
@@ -234,7 +237,7 @@ export class VirtualFiles implements SegmentFiles {
   /**
    * Changes a file that no write has left unsynced, or deletes it if `change` returns undefined.
    * @param change gets a copy of the content
-   * @returns a function that takes the change back, or undefined if there is no such file
+   * @returns an undo function, or undefined if there is no such file
    */
   alter(segment: number, change: (bytes: Buffer) => Buffer | undefined): (() => void) | undefined {
     const file = this.#files.get(segment)
@@ -252,15 +255,15 @@ export class VirtualFiles implements SegmentFiles {
     }
   }
 
-  /** An earlier record lands once more, where the next one belongs. */
+  /** Simulates a stray write: an earlier record is written again at the position of the next one. */
   #stray(): void {
     const last = this.#lastWrite
     if (last !== undefined) this.#files.get(last.segment)?.put(last.offset + last.bytes.length, this.#bytesBefore, true)
   }
 
   /**
-   * Whether the last acknowledged write is not as it was written, although its file is there. Nothing on this disk
-   * tells that from a torn write.
+   * Whether the last acknowledged write is corrupt although its file exists. Recovery cannot distinguish this from a
+   * torn write.
    */
   get isTailDamaged(): boolean {
     if (this.#lastWrite === undefined) return false
@@ -275,7 +278,7 @@ export class VirtualFiles implements SegmentFiles {
     )
   }
 
-  /** Half of the time the one that is being written. */
+  /** Picks a random file, half of the time the one that is being written. */
   #anyFile(): readonly [number, VirtualFile] {
     const all = [...this.#files]
     const head = this.#random.chance(1, 2) ? all.find(([segment]) => segment === this.#lastWrite?.segment) : undefined

@@ -45,7 +45,7 @@ export class VirtualReadView implements ReadView {
     if (chunk.length > 0) yield chunk
   }
 
-  /** For `Disk.readRanges`. */
+  /** Implements `Disk.readRanges` for this view. */
   readRanges(reads: readonly RangeRead[]): readonly RangeResult[] | DiskError {
     return this.#open ? readRanges(this.#map, this.#faults, reads) : new DiskError('closed', 'the read view is closed')
   }

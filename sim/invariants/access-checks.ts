@@ -6,7 +6,7 @@ import type { ViolationReporter } from './reporter.js'
 
 /**
  * The invariants of invites, revoked nodes and tokens. They assume that a closed cluster is not opened again, which no
- * scenario can ask for.
+ * scenario can do.
  */
 export class AccessChecks {
   /**

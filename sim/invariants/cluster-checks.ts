@@ -33,8 +33,8 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * Reads from a node's cluster map how many partitions the cluster was founded with. This number is the same in all
-   * maps, and known before any partition splits.
+   * Reads from a node's cluster map how many partitions the cluster was bootstrapped with. This number is the same in
+   * all maps, and known before any partition splits.
    */
   learn(map: MapView): void {
     this.#foundingPartitionCount = map.foundingPartitionCount
@@ -424,7 +424,10 @@ export class ClusterChecks implements ClusterHistory {
 const appliedBeyondCommit = ({ installing, appliedIndex, commitIndex }: ReplicaModel): boolean =>
   !installing && appliedIndex > commitIndex
 
-/** Why a node would refuse such a disk at its next start (`findBootProblem` in src/core/replication/boot.ts). */
+/**
+ * Returns the error with which a node would reject this disk at its next start, if any (`findBootProblem` in
+ * src/core/replication/boot.ts).
+ */
 function bootProblem({
   term,
   commitIndex,

@@ -4,7 +4,7 @@ import type { ReplicaModel } from './replica-model.js'
 import type { ViolationReporter } from './reporter.js'
 import type { SeenMessage } from './seen-message.js'
 
-/** What the checks of messages need to know about the cluster. `ClusterChecks` implements this interface. */
+/** The cluster state that the message checks need. Implemented by `ClusterChecks`. */
 export interface ClusterHistory {
   readonly nodes: ReadonlyMap<string, NodeModel>
   history(partition: number): PartitionHistory

@@ -64,7 +64,7 @@ export const INVARIANTS = {
   'invite-once': 'an invite admits at most one peer',
   /** The first invite or revocation closes a cluster. A cancelled invite counts as none. */
   'invited-only': 'a closed cluster admits no peer without an invite',
-  /** It holds for a node from the moment at which the revocation is in its durable map. */
+  /** Applies to a node as soon as the revocation is in its durable map. */
   'revoked-shut-out': 'a revoked peer is sent nothing but handshakes and refusals',
   'token-stays-revoked': 'a revoked token never returns',
   /** At the end all replicas of a partition are equal byte by byte. */
@@ -83,8 +83,8 @@ export const RUN_PROMISES = {
    */
   'stated-age': 'no answer is older than the node reported',
   /**
-   * In a healed cluster every slave is in contact with its master, so no node may answer a local read with
-   * "age unknown".
+   * In a healed cluster every slave is in contact with its master, so no node may serve a local read with "age
+   * unknown".
    */
   'vague-age': 'in a healed cluster every node reports a maximum age for its local reads',
   /**
@@ -98,11 +98,11 @@ export const RUN_PROMISES = {
    */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
   zones: 'a healed cluster spreads copies and votes evenly over the zones, and has its masters in the preferred one',
-  /** Judged only by nodes to which nothing has happened, and until the first fault that may affect all. */
+  /** Checked only on nodes that have had no fault, and only until the first fault that may affect all nodes. */
   'zone-steps': 'no placement and no step of a move spreads a group worse than it has to',
-  /** A zone that is said to be dispensable is killed at the end. All keys must then be read and written. */
+  /** A zone whose loss is reported as tolerable is killed at the end. All keys must then be readable and writable. */
   'zone-claim': 'a node says that a zone may fail exactly if that is true',
-  /** Every command to change the cluster is answered in time and truthfully, and its effect lasts. */
+  /** Every admin command gets a timely and correct response, and its effect persists. */
   commands: 'a command that was answered "done" has taken effect',
   /**
    * A setting is changed by a request: an operator's command, or an edit of a configuration file. The same edit, rolled
@@ -117,12 +117,14 @@ export const RUN_PROMISES = {
   status: 'the status that a node reports for a healed cluster is correct',
   /**
    * Only with `homes`. Every node also reports who is relayed by whom. If the reported tolerance allows it, a relay is
-   * then killed: writes must go on, and the others must connect again.
+   * then killed: writes must continue, and the others must connect again.
    */
   routes: 'in a healed cluster all members are connected, and through a relay only where no direct way is open',
-  /** The promised time is the answer "done" to the revocation. Such a write must not be applied later either. */
+  /**
+   * A token counts as revoked from the revocation's "done" response. A rejected write must not be applied later either.
+   */
   revocation: 'no default read or write succeeds that began after its token was revoked',
-  /** Requests are answered, and all keys can be read and written again. */
+  /** Requests get responses, and all keys can be read and written again. */
   liveness: 'a healed cluster makes progress',
   membership: 'in a healed cluster all running nodes consider each other alive',
   /**
@@ -130,10 +132,13 @@ export const RUN_PROMISES = {
    * it starts.
    */
   'one-self': 'a copy of a node is never ready',
-  /** Only with `alike`, like the next. Such a scenario has fewer than 2N starts on an empty disk, or no faults. */
+  /**
+   * This check and the next run only with `alike`. Such a scenario has fewer than 2N starts on an empty disk, or no
+   * faults.
+   */
   'one-cluster': 'nodes that start alike found one cluster',
   'founding-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
-  /** Covers the scenario's `check` steps, the answers that its requests must get, and its `expect` section. */
+  /** Covers the scenario's `check` steps, the responses that its requests must get, and its `expect` section. */
   expectation: 'the scenario has the result that it expects',
   /** No applied value stays only in memory for ever. */
   'all-stored': 'applied values reach the disk, or are dropped',
@@ -141,13 +146,13 @@ export const RUN_PROMISES = {
   'counted-out': 'an idle node keeps no data of finished requests',
   /** Only with `segments`. Checked at every read and every crash, by `sim/disk/segment-disk.ts`. */
   'disk-contract': 'the real log gives back what it has acknowledged, and fails only after a fault',
-  /** Only with the step `damage`, like the next two. */
+  /** This check and the next two run only in scenarios with a `damage` step. */
   'nothing-lost': 'no client is told that a value is lost while a good copy was left',
-  /** Values without a good copy or without a majority are healed by a set or a delete. */
+  /** Values without a good replica or without a majority are healed by a set or a delete. */
   'damage-healed': 'a healed cluster finds and repairs all damage, and then reports none',
-  /** Judged only if no replica moves. This includes a verdict without a majority, and one without damage. */
+  /** Checked only if no replica moves. A scrub verdict without a majority, or without damage, is also a violation. */
   'needless-refill': 'a copy is replaced only if it is outvoted or behind, or a repair by value cannot mend it',
-  /** Only with the step `pubsub`, like the next seven. `sim/pubsub` checks them. */
+  /** This check and the next seven run only in scenarios with a `pubsub` step. They are in `sim/pubsub`. */
   'pubsub-delivery': 'a subscriber gets only what was published to a topic that it has at that moment',
   'pubsub-order': 'the messages of one node arrive in the order in which they were published',
   'pubsub-once': 'a subscriber gets a message at most once for each of its topics',
@@ -163,7 +168,7 @@ export const RUN_PROMISES = {
   'client-contract': 'clients get only answers that the API allows'
 } as const
 
-/** The promises of the store. They are checked in runs that have a `store` load, by `sim/store`. */
+/** The guarantees of the store. They are checked in runs that have a `store` load, by `sim/store`. */
 export const STORE_PROMISES = {
   program: 'a program runs at most once, between its call and its answer, with the replies and changes of the model',
   'reply-kept': 'the reply of a program is kept until its node has it',
@@ -175,13 +180,13 @@ export const STORE_PROMISES = {
   drains: 'a full disk refuses what only adds, and lets workers empty a queue',
   trees: 'each record of a tree is reached once and counted, and garbage is removed',
   /**
-   * Includes conflicts, revisions, reads and counts. A write that was answered `unchanged` is in no log, and an
+   * Includes conflicts, revisions, reads and counts. A write with the outcome `unchanged` is in no log, and an
    * `unknown` one at most once.
    */
   'store-answers': "every answer is the model's, at a point between the call and the answer",
   /**
-   * Keys, revisions, ends, counts and the logged time on each disk are compared with the model's at the replica's
-   * applied index.
+   * Keys, revisions, expiry times, counts and the logged time on each disk are compared with the model's at the
+   * replica's applied index.
    */
   'visible-state': 'replicas with the same applied index show the same keys, ending keys included',
   expiry: 'no key ends early, comes back, or is seen too long',

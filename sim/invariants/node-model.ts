@@ -8,7 +8,7 @@ import type { TermRuns } from './term-runs.js'
 export interface MapView {
   readonly epoch: number
   /**
-   * Partitions with ids below this number have existed since the cluster was founded. All others were created by a
+   * Partitions with ids below this number have existed since the cluster was bootstrapped. All others were created by a
    * split.
    */
   readonly foundingPartitionCount: number

@@ -4,7 +4,7 @@ import type { MapView } from './node-model.js'
 /**
  * Checks a node's cluster map after all plans have ended. (A plan changes the number of partitions.) The map must show
  * no running plan. The number of partitions must match the outcome of the last plan, and all partitions must have the
- * same number of buckets (hash slots). Describes the problem, or returns undefined if there is none.
+ * same number of buckets (hash slots). Describes the violation, or returns undefined if there is none.
  */
 export function planProblem({ partitions, plan }: MapView): string | undefined {
   if (plan?.state === 'running' || plan?.state === 'cancelling')

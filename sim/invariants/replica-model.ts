@@ -10,7 +10,7 @@ const VOTES_MAX = 64
 export class ReplicaModel {
   readonly node: string
   readonly partition: number
-  // On the disk:
+  // The following fields mirror the disk.
   term = 0
   /** The id of the member that this replica voted for, or 0 if it has not voted. */
   vote = 0
@@ -68,7 +68,7 @@ export class ReplicaModel {
   changes = 0
   /** The commit index up to which the log has been compared with the partition's committed log. */
   checkedCommit = 0
-  /** The candidates to which it has sent a vote, by term. */
+  /** The candidates to which this replica has sent a vote, by term. */
   votes = new Map<number, string>()
   // The newest values seen in the node's disk writes, messages and reports. `FactReporter` uses them to avoid
   // announcing an event twice:
@@ -77,14 +77,14 @@ export class ReplicaModel {
   knownCommit = 0
   acknowledgedTerm = 0
   acknowledgedIndex = 0
-  /** The term in which it is known to be master, or 0 if it is not known to be master. */
+  /** The term in which this replica is known to be master, or 0. */
   leads = 0
-  /** The newest term in which it is known to have won an election. */
+  /** The newest term in which this replica is known to have won an election. */
   wonTerm = 0
   /** Entries that change the map or the partition's buckets, and are not known to be committed. */
   readonly commands: Array<{ readonly index: number; readonly command: CommandName }> = []
   submittedSlice: { readonly last: number; readonly sealed: number } | undefined
-  // Reported by the running process:
+  // The following fields are reported by the running process.
   reportedTerm = 0
   reportedCommit = 0
 
@@ -186,6 +186,6 @@ export const CHANGED = {
   hardState: 1,
   log: 2,
   state: 4,
-  /** Its buckets have changed. */ range: 8,
+  /** The replica's buckets have changed. */ range: 8,
   /** Term and vote were deleted. */ gone: 16
 } as const

@@ -24,8 +24,8 @@ export interface Block {
 }
 
 /**
- * The blocks of a history. Unanswered gets are left out. Sets with unknown outcome are also left out if their value was
- * never read, because it is possible that they never took effect.
+ * The blocks of a history. Gets without a response are left out. Sets with unknown outcome are also left out if their
+ * value was never read, because it is possible that they never took effect.
  * @returns undefined if a value was set twice
  */
 export function toBlocks(history: readonly RegisterOperation[]): Block[] | undefined {

@@ -45,7 +45,7 @@ export function checkRegister(history: readonly RegisterOperation[]): Verdict {
  * Whether every key's history is linearizable, which is equivalent to the whole history being linearizable (Herlihy and
  * Wing, "Linearizability", 1990, theorem 1). Histories in which no value is written twice always get a definite
  * verdict, in O(n log n). The others are searched in rounds, with more steps in each round, until one is found to be
- * illegal. This way, a hard key does not delay finding an easy violation. An operation without an answer counts as one
+ * illegal. This way, a hard key does not delay finding an easy violation. An operation without a response counts as one
  * with unknown outcome.
  */
 export function checkByKey(

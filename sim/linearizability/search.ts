@@ -11,7 +11,7 @@ import { StateTable } from './state-table.js'
  * ("Testing for linearizability", 2017). The search builds a sequential order by placing (appending) one operation at a
  * time, and backtracks when stuck. A configuration is the set of placed operations plus the resulting state. Operations
  * whose outcome is unknown need not be placed. A read is placed as soon as its result matches the state, and that
- * choice is never reconsidered (`DESIGN.md`, "Anything else: a search").
+ * choice is never reconsidered (`DESIGN.md`, "General search").
  */
 export function searchLinearization<State extends string | number | undefined, Operation extends Interval>(
   model: Model<State, Operation>,
@@ -24,7 +24,7 @@ export function searchLinearization<State extends string | number | undefined, O
 class Search<State extends string | number | undefined, Operation extends Interval> {
   readonly #model: Model<State, Operation>
   readonly #limits: CheckLimits
-  /** Sorted by time of call, without unanswered reads. */
+  /** Sorted by time of call, without the reads that never returned. */
   readonly #operations: readonly Operation[]
   /** The position of each operation in the history. */
   readonly #positions: readonly number[]

@@ -8,7 +8,7 @@ import type { RegisterOperation } from './register.js'
  * Decides in O(n log n) whether a register's history is linearizable, provided that each value was set only once. The
  * method is that of Gibbons and Korach, "Testing shared memories" (SIAM J. Comput. 26(4), 1997), extended to deletes,
  * which are not unique: every delete leaves the register empty. The proof is in `DESIGN.md`,
- * "Unique values: no choice can turn out wrong".
+ * "Greedy algorithm for unique values".
  * @returns undefined if a value was set twice
  */
 export function orderUniqueWrites(history: readonly RegisterOperation[]): CheckResult | undefined {

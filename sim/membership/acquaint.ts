@@ -6,8 +6,8 @@ import type { Mode } from './modes.js'
 
 /**
  * Preloads a core (one member's instance of the membership protocol) with all other members, as if it had known them
- * for a long time. The core gets their records in batches. After each batch, it is pinged until its answers no longer
- * carry gossip about that batch. The answers are dropped. Without this function, every simulation would begin with all
+ * for a long time. The core gets their records in batches. After each batch, it is pinged until its acks no longer
+ * carry gossip about that batch. The acks are dropped. Without this function, every simulation would begin with all
  * members gossiping about all others, which takes half a minute with a thousand members.
  */
 export function acquaint(core: Membership, others: readonly MemberRecord[], mode: Mode, nowMs: number): void {

@@ -70,17 +70,17 @@ export type Loss = (from: number, to: number, atUs: number) => number
 
 /** TCP's shortest retransmission timeout, µs (RFC 6298, as in Linux); it doubles with each retry. */
 const RETRANSMIT_US = 200_000
-/** How long TCP waits before it repeats its first SYN, in µs (1 s). The wait doubles with each retry. */
+/** How long TCP waits before it retransmits its first SYN, in µs (1 s). The wait doubles with each retry. */
 const DIAL_AGAIN_US = 1_000_000
 /** The timeout of a dial, in µs: `dialTimeoutMs` of src/net/transport/options.ts. */
 export const DIAL_TIMEOUT_US = 5_000_000
 
 /**
- * The effect of packet loss on a stream. A lost message is repeated after 200 ms, 400 ms, 800 ms … until it arrives,
- * and later messages wait for it. After 15 s, the stream is reset instead: both sides learn of that, and messages in
- * flight are lost. A dial is attempted at 0, 1 and 3 s, and succeeds if one message gets through in each direction. If
- * all attempts fail, `Streams` ends the dial after 5 s. Lost acknowledgements are not modelled, because they would only
- * cost bandwidth.
+ * The effect of packet loss on a stream. A lost message is retransmitted after 200 ms, 400 ms, 800 ms … until it
+ * arrives, and later messages wait for it. After 15 s, the stream is reset instead: both sides learn of that, and
+ * messages in flight are lost. A dial is attempted at 0, 1 and 3 s, and succeeds if one message gets through in each
+ * direction. If all attempts fail, `Streams` ends the dial after 5 s. Lost acknowledgements are not modelled, because
+ * they would only cost bandwidth.
  */
 export class LossyLinks implements Links {
   readonly resetAfterUs = RESET_AFTER_US

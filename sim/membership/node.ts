@@ -9,10 +9,10 @@ import { NewsLedger } from './news-ledger.js'
 
 /** One member of a simulation: its core (the production code of the membership protocol) and its connections. */
 export class MemberNode {
-  /** Its position in the simulation, from 0. */
+  /** The member's position in the simulation, from 0. */
   readonly index: number
   readonly peer: PeerId
-  /** Undefined before it starts and once it has crashed. */
+  /** The member's protocol instance. Undefined before the start and after a crash. */
   core: Membership | undefined
   /** Set while the member is blocked, and can neither send nor handle messages. */
   anomaly: Anomaly | undefined
@@ -20,10 +20,10 @@ export class MemberNode {
   wakeMs = Infinity
   /**
    * Whether the host still runs after the process has stopped. If so, the host refuses connections immediately;
-   * otherwise dials are never answered.
+   * otherwise dials get no response.
    */
   isHostUp = true
-  /** The member through which it joins the cluster. */
+  /** The seed node through which this member joins the cluster. */
   seed: MemberNode | undefined
   /** For each other member, the number of the open connection, or 0 if there is none. */
   readonly sessions: Uint32Array

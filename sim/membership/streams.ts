@@ -6,7 +6,7 @@ import { DIAL_TIMEOUT_US, LOOPBACK_US } from './links.js'
 import type { Links } from './links.js'
 import type { MemberNode } from './node.js'
 
-/** What `Streams` needs of the simulation. */
+/** The parts of the simulation that `Streams` uses. */
 export interface StreamsHost {
   readonly queue: EventQueue
   /**

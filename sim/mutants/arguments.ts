@@ -32,7 +32,7 @@ Writes the table in sim/README.md. Fails if a mutant survives, or the unmodified
 
 const CONTROL_DEFAULT = 100
 
-/** @returns the arguments, or what is wrong with them */
+/** @returns the arguments, or an error message */
 export function parseArguments(args: readonly string[]): MutantArguments | { readonly problem: string } {
   let only: readonly string[] | undefined
   let seedsMax = Infinity

@@ -37,7 +37,7 @@ export interface Edit {
 
 /**
  * One planted bug, which the simulator must find; otherwise it would miss real bugs of that kind
- * (`docs/internals/measured.md`, "What random faults miss"). The code still compiles without type errors, and differs
+ * (`docs/internals/measurements.md`, "Coverage of random faults"). The code still compiles without type errors, and differs
  * only in this bug.
  */
 export interface Mutant extends Edit {

@@ -12,7 +12,7 @@ const US_PER_S = 1_000_000
 /**
  * Invites, revoked nodes and tokens, among the faults of `losingScenario`. The cluster gets one or two more joining
  * nodes. Most joining nodes are invited, often two with one invite. The others start without one, and get it when they
- * ask for it. Half of the machines that would be lost are revoked instead. Faults are aimed at the moments at which
+ * request it. Half of the machines that would be lost are revoked instead. Faults are aimed at the moments at which
  * these changes are made.
  */
 export function accessScenario(seed: string, options: DrawOptions): Scenario {
@@ -75,7 +75,7 @@ export function accessScenario(seed: string, options: DrawOptions): Scenario {
 
 /**
  * Tokens are added and revoked, among the faults of other kinds of scenarios. Just before most revocations a node is
- * stopped or cut off, so that it returns with the token in its map. Just after some, all nodes lose power, or a master
+ * stopped or isolated, so that it returns with the token in its map. Just after some, all nodes lose power, or a master
  * does.
  */
 export function revokingScenario(seed: string, options: DrawOptions): Scenario {
@@ -133,7 +133,7 @@ function drawRevocations(random: Prng, base: Scenario): Scenario {
   return addFaults(base, steps)
 }
 
-/** A short fault that may interrupt a change of the map, or make a node repeat its request. */
+/** A short fault that may interrupt a change of the map, or make a node retry its request. */
 function drawFault(random: Prng): Action {
   const [node, forUs] = [pick(random, ['coordinator', 'any running']), random.between(1, 2 * US_PER_S)]
   return pick<Action>(random, [

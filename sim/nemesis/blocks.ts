@@ -5,7 +5,7 @@ import type { DrawOptions } from './draw-scenario.js'
 import { onSegments, withWideLinks } from './segments.js'
 import { addWorkloads, withShortHistory } from './store.js'
 
-/** A seed has the faults of at most this many µs, so that thousands can be run. */
+/** Maximum duration of a seed's faults, in µs. Short, so that thousands of seeds can be run. */
 const DURATION_US_MAX = 1_500_000
 const WORKLOADS: readonly Workload[] = ['blocks', 'transactions', 'expiry', 'watches']
 const OPERATIONS_PER_SECOND = 12

@@ -11,7 +11,7 @@ import { onSegments, withWideLinks } from './segments.js'
 import { at, numberSteps } from './steps.js'
 import { addWorkloads } from './store.js'
 
-/** A seed has the faults of at most this many µs, so that thousands can be run. */
+/** Maximum duration of a seed's faults, in µs. Short, so that thousands of seeds can be run. */
 const DURATION_US_MAX = 1_500_000
 
 /**
@@ -45,7 +45,7 @@ function scaling(seed: string, options: DrawOptions, random: Prng): Scenario {
   return random.chance(1, 4) ? { ...base, steps: numberSteps([...base.steps, guests]) } : base
 }
 
-/** Adds a frozen node and lost answers, and to some seeds full disks or the real log. */
+/** Adds a frozen node and lost responses, and to some seeds full disks or the real log. */
 function troubled(seed: string, options: DrawOptions, random: Prng): Scenario {
   const base = scaling(seed, options, random)
   const some = (action: Action): Omit<Step, 'id'> => at(random.below(base.durationUs), action)
@@ -59,7 +59,10 @@ function troubled(seed: string, options: DrawOptions, random: Prng): Scenario {
   return random.chance(1, 8) ? onSegments(seed, scenario) : withWideLinks(scenario)
 }
 
-/** Processes end and partitions split, merge and move, but nothing holds up a message or disturbs a clock. */
+/**
+ * Draws a scenario in which processes end and partitions split, merge and move, but without message delays or clock
+ * faults.
+ */
 function orderly(seed: string, options: DrawOptions, random: Prng): Scenario {
   const base = scaling(seed, options, random)
   const node = 'master of 0'
@@ -80,7 +83,10 @@ function orderly(seed: string, options: DrawOptions, random: Prng): Scenario {
   }
 }
 
-/** Forgeries and destroyed values concern only the cold keys, which `--damage` covers. */
+/**
+ * Draws a scenario with damaged records. Omits forged and destroyed values: they affect only the cold keys, which
+ * `--damage` covers.
+ */
 function damaged(seed: string, options: DrawOptions): Scenario {
   const base = damagingScenario(seed, { ...options, durationUs: Math.min(options.durationUs, 2 * DURATION_US_MAX) })
   const isKept = ({ action }: Step): boolean =>

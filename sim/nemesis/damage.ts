@@ -11,16 +11,22 @@ type Drawn = Omit<Step, 'id'>
 type DamageKind = Extract<Action, { readonly do: 'damage' }>['kind']
 
 const DURATION_US_MAX = 4_000_000
-/** States are stored up to two seconds after a write. Before that, there is nothing to damage. */
+/**
+ * The earliest time of damage, in µs. Applied state reaches the disk up to two seconds after a write, so at first there
+ * is nothing to damage.
+ */
 const FIRST_DAMAGE_US = 1_500_000
 const COLD_KEY_COUNT = 12
-/** A third of the values then stay in the database, and damage needs no tick of the log to find something there. */
+/**
+ * Log settings that keep a third of the values in the database, so that a `damage` step finds records there without
+ * waiting for a tick of the log.
+ */
 const SEGMENTS = { paddedOneIn: 1, checkpointBytes: 1024, tickUs: 500_000 }
 
 /**
  * Records are damaged on every node, among the other faults, while the nodes scrub every few seconds. In two seeds of
  * three, partitions split, merge and move. In the others, replicas stay in place, and half of those have forgeries: a
- * snapshot could spread one to a majority. One seed in five destroys all copies of a few keys.
+ * snapshot could spread one to a majority. One seed in five destroys all replicas of a few keys.
  */
 export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/damage`)
@@ -52,7 +58,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   // A scan does not get past a lost key, and both kinds of readers would see a forgery.
   const reader = destroys ? 'backups' : pick(random, ['backups', 'scans'] as const)
   const hasStore = flavour !== 'forging' && random.chance(2, 5)
-  // A member that the cluster has given up may take the last good copy with it.
+  // Members are not replaced early, because a replaced member could hold the last good replica.
   const { replaceAfterMs: _, logRetainBytes, logBytesMin, logBytesMax, ...tuning } = base.tuning
   const shortLogs = Object.entries({ logRetainBytes, logBytesMin, logBytesMax }).filter(([, bytes]) => bytes)
   return onDamageableSegments(seed, {

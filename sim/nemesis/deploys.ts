@@ -5,7 +5,7 @@ import { drawFaults } from './draw-faults.js'
 import { CHEAP_TIMING, drawScenario, pick } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 
-/** Faults that keep all disks: the deploy already takes as many as the cluster can lose. */
+/** Only faults that lose no disk, because the deploy already removes as many disks as the cluster tolerates. */
 const FAULT_KINDS = ['pause', 'pause-master', 'split', 'isolate-master', 'crash', 'heal', 'start-all']
 /** Replacing three nodes takes about this long, in µs. Clients and faults should last through it. */
 const DURATION_US_MIN = 15_000_000

@@ -2,7 +2,7 @@ import type { Prng } from '../../src/base/index.js'
 import type { Action, CrashLoss } from '../scenario/actions.js'
 import type { Step, When } from '../scenario/scenario.js'
 
-/** What `drawFaults` needs to know about a scenario. */
+/** The scenario parameters that `drawFaults` needs. */
 export interface FaultSetting {
   readonly names: readonly string[]
   readonly partitions: number

@@ -147,7 +147,7 @@ const MANY_PARTITIONS = [4, 8, 8, 16]
 
 /**
  * Partitions split and merge during all kinds of faults. Plans (changes of the number of partitions) start, are
- * cancelled, wait for missing nodes, or are given up. The replicas are placed by the coordinator, or by the groups in
+ * cancelled, wait for missing nodes, or are aborted. The replicas are placed by the coordinator, or by the groups in
  * the configuration file.
  */
 export function scalingScenario(seed: string, options: DrawOptions): Scenario {
@@ -215,10 +215,10 @@ function drawPlans(random: Prng, partitions: number, durationUs: number): DrawnS
 }
 
 /**
- * Masters answer reads under leases, without asking their slaves. Clocks drift as far apart as the tuning allows: each
- * runs fast or slow by up to half of the allowed difference. The faults come from one of the other generators, and in
- * addition masters are cut off repeatedly. Cuts are noticed quickly, leases are long, and few keys are used, so that a
- * bug in leases is likely to cause a stale read. Clocks do not jump, because leases assume that they never do.
+ * Masters serve reads under leases, without contacting their slaves. Clocks drift as far apart as the tuning allows:
+ * each runs fast or slow by up to half of the allowed difference. The faults come from one of the other generators, and
+ * in addition masters are isolated repeatedly. Cuts are noticed quickly, leases are long, and few keys are used, so
+ * that a bug in leases is likely to cause a stale read. Clocks do not jump, because leases assume that they never do.
  */
 export function leasingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/leases`)
@@ -308,7 +308,7 @@ export const cheapened = (base: Scenario): Scenario => ({
   )
 })
 
-/** Cheaper still: the scenario changes between one partition and two. */
+/** Makes a scenario cheaper by limiting it to one or two partitions. */
 export const withTwoPartitionsAtMost = (base: Scenario): Scenario => ({
   ...base,
   partitions: base.partitions > 2 ? 2 : 1,
@@ -319,7 +319,7 @@ export const withTwoPartitionsAtMost = (base: Scenario): Scenario => ({
   )
 })
 
-/** The most requests a second in a small scenario: of plain clients, and of the store's. */
+/** Maximum requests per second in a small scenario, for plain clients and for the store's clients. */
 const SMALL_RATES = { clients: 50, store: 20 }
 
 /** Makes any scenario cheap: at most four partitions, mostly two, slow timers and few requests. */

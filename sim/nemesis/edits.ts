@@ -21,7 +21,7 @@ const RESTART: Edit = {
 
 /**
  * A random scenario in which operators edit the configuration files of single nodes, copy files from one node to
- * another, and give commands, all without regard to each other. Meanwhile nodes crash, pause and are cut off. In some
+ * another, and give commands, all without regard to each other. Meanwhile nodes crash, pause and are isolated. In some
  * runs, the files list groups: the nodes that should hold a partition's replicas. In those runs no node leaves the
  * cluster: a group might still name the node after it has left, and a change of the settings would then wait for the
  * missing node.

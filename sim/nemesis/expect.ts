@@ -6,12 +6,12 @@ import type { DrawOptions } from './draw-scenario.js'
 import { pick } from './losses.js'
 
 const US_PER_MS = 1000
-/** A founding is over soon, so these runs are shorter than others. */
+/** Bootstrap is quick, so these runs are shorter than others. */
 const DURATION_US_MAX = 3000 * US_PER_MS
 
 /**
  * All nodes start with `--expect N`, at once or one after another. In most seeds there are fewer than 2N starts on an
- * empty disk, and faults aim at the moments of the founding. In the others there are 2N or more, and links are only
+ * empty disk, and faults aim at the steps of the bootstrap. In the others there are 2N or more, and links are only
  * slow. Either way there must be exactly one cluster.
  */
 export function expectingScenario(seed: string, options: DrawOptions): Scenario {
@@ -136,7 +136,7 @@ function drawFault(random: Prng, node: string, names: readonly string[], finds: 
   return pick<Action[]>(random, [
     [crash],
     [crash],
-    // Only a name leads to a new address.
+    // Peers can discover a changed address only through a DNS name.
     finds === 'name'
       ? [
           { ...crash, effects: 0 },

@@ -6,13 +6,13 @@ import type { DrawOptions } from './draw-scenario.js'
 import { pick } from './losses.js'
 
 const US_PER_MS = 1000
-/** Finding each other again takes most of the time after the faults, so these runs are shorter than others. */
+/** These runs are shorter than others, because peer rediscovery after the faults takes most of their time. */
 const DURATION_US_MAX = 4000 * US_PER_MS
 
 /**
- * Nodes know nothing but one name. It lists all of them or only some, beside addresses that never answer or refuse. The
- * name server is stale, slow or down for a while, nodes freeze, and some or all addresses change at once, while the
- * nodes run or while they are down.
+ * Nodes discover each other through a single DNS name. The name resolves to all or some of them, and to addresses that
+ * time out or refuse connections. The name server is stale, slow or down for a while, nodes freeze, and some or all
+ * addresses change at once, while the nodes run or while they are down.
  */
 export function namingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/names`)

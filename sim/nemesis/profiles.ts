@@ -40,28 +40,35 @@ export interface ProfileOptions extends DrawOptions {
   readonly workload?: Workload | undefined
 }
 
-/** One feature of random scenarios. Of a seed's profiles, the first in the table generates, and the others decorate. */
+/**
+ * One feature of random scenarios. Of a seed's profiles, the first in the table generates the scenario, and the others
+ * add their features to it.
+ */
 export interface Profile<Name extends string = string> {
-  /** Also its flag. */
+  /** The profile's name, which is also its command-line flag. */
   readonly name: Name
   readonly help: string
   /** The values that may follow the flag. */
   readonly kinds?: readonly Workload[]
   /** Draws a scenario that is tailored to this feature. */
   readonly generate?: (seed: string, options: ProfileOptions) => Scenario
-  /** How many of CI's seeds it generates, on average. That is also its weight in all other runs. */
+  /**
+   * How many of CI's seeds this profile generates, on average. Also its weight when profiles are drawn in other runs.
+   */
   readonly seeds?: number
   /** The options that `generate` cannot honour. They are rejected. */
   readonly rejects?: ReadonlyArray<'nodes' | 'ops'>
   /** Adds this feature to a scenario of earlier rows. Without it, the row combines only with later ones. */
   readonly decorate?: (seed: string, base: Scenario, options: ProfileOptions) => Scenario
-  /** The chance that it is added to a seed with which it can be combined. */
+  /** The probability, in percent, that this profile is added to a compatible seed. */
   readonly percent?: number
-  /** It multiplies the cost of other profiles, so a seed that draws it with another one is always `small`. */
+  /**
+   * Set if the profile multiplies the cost of others. A seed that combines it with another profile is always `small`.
+   */
   readonly isCostly?: true
-  /** The feature does nothing in a smaller cluster. */
+  /** The minimum cluster size at which the feature has an effect. */
   readonly nodesMin?: number
-  /** The profiles with which it is unsound, each with the reason. One row of a pair is enough. */
+  /** The incompatible profiles, each with the reason. Only one profile of a pair needs to list the other. */
   readonly excludes?: Readonly<Record<string, string>>
 }
 

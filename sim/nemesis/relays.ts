@@ -18,8 +18,8 @@ const TIMERS = {
 }
 
 /**
- * One or two public nodes, and the others in homes behind NAT, among the usual faults. The public nodes restart, and
- * homes open and close. Some nodes join from their homes. The last homes stay after healing.
+ * One or two public nodes, and the others in private networks ("homes") behind NAT, among the usual faults. The public
+ * nodes restart, and homes open and close. Some nodes join from their homes. The last homes stay after healing.
  */
 export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/relays`)
@@ -45,7 +45,7 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   const partitions = random.between(1, 2)
   const electionUs = 1000 * TIMERS.electionTimeoutMsMax
   const faults = drawFaults(new Prng(`${seed}/faults`), { names, partitions, durationUs, electionUs })
-  // With all of them, few connections would last long enough to be relayed.
+  // Keeps only half of the faults, or few connections would last long enough to be relayed.
   steps.push(...faults.steps.filter(({ action }) => action.do === 'heal' || random.chance(1, 2)))
   for (let atUs = random.below(durationUs); atUs < durationUs; atUs += random.between(US_PER_S, 6 * US_PER_S)) {
     const node = pick(random, open)

@@ -8,7 +8,7 @@ import { addWorkloads } from './store.js'
 export const addRestores = (_seed: string, base: Scenario, options: DrawOptions): Scenario =>
   addWorkloads(withWideLinks(base), ['restores'], options.operationsPerSecond ?? base.store?.operationsPerSecond ?? 15)
 
-/** That client, among the clients and faults of `collectionsScenario`. */
+/** The scenario of `collectionsScenario`, plus the backup and restore client. */
 export const restoresScenario = (seed: string, options: DrawOptions): Scenario => ({
   ...addRestores(seed, collectionsScenario(seed, options), options),
   name: `restores ${seed}`,

@@ -24,7 +24,7 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   queues: ['queues']
 }
 
-/** How wrong a wall clock is set: from a little to a month. */
+/** The possible errors of a wall clock, in µs: from 300 ms to a month. */
 const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 30 * 86_400_000_000]
 
 /**

@@ -39,7 +39,7 @@ export function validateProfiles(
 }
 
 /**
- * Draws the profiles of a seed, in the order of the table. It adds only rows after the one that generates, so each
+ * Draws the profiles of a seed, in the order of the table. Only rows after the generating profile are added, so each
  * tailored generator keeps its share of the seeds.
  * @param required a valid combination. If none of them generates a scenario, a row that does is drawn
  */

@@ -4,12 +4,12 @@ import { cheapened, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { addSteps, at, hasAction } from './steps.js'
 
-/** A seed has the faults of at most this many µs, so that thousands can be run. */
+/** Maximum duration of a seed's faults, in µs. Short, so that thousands of seeds can be run. */
 const DURATION_US_MAX = 4_000_000
 
 /**
- * Members without copies come and go, and take about half of the store's requests, among the faults of
- * `scalingScenario`. They are forgotten much sooner than their requests time out.
+ * Members without replicas come and go, and take about half of the store's requests, among the faults of
+ * `scalingScenario`. The cluster forgets them much sooner than their requests time out.
  */
 export function withoutCopiesScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/without-copies`)

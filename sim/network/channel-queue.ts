@@ -44,7 +44,7 @@ export class ChannelQueue<Item extends Queued> {
 
   /**
    * @param isConnected whether the connection to the peer is open; if it is not open yet, the queue has lower limits
-   * @param dropped called for each item that is dropped after it was queued, but not for a new one that `push` refuses
+   * @param dropped called for each item that is dropped after it was queued, but not for a new one that `push` rejects
    */
   constructor(limits: ChannelLimits, isConnected: boolean, dropped: (item: Item) => void = () => {}) {
     this.#limits = limits
@@ -119,8 +119,8 @@ export class ChannelQueue<Item extends Queued> {
   }
 
   /**
-   * Drops the oldest frame of the channel. Frames that the channel's `keeps` predicate protects (answers that the peer
-   * is waiting for) are dropped only if the channel has no other frames.
+   * Drops the oldest frame of the channel. Frames that the channel's `keeps` predicate protects (responses that the
+   * peer is waiting for) are dropped only if the channel has no other frames.
    */
   #dropOldest(channel: ChannelName): void {
     const { keeps } = this.#limits[channel]

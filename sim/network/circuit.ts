@@ -46,7 +46,7 @@ export class Circuit extends Link {
     })
   }
 
-  /** The other side learns of the end through the legs, or not at all. */
+  /** The other side learns that the connection has closed only through the relay, or not at all. */
   override endDelayUs(): number {
     return TCP_GIVES_UP_US
   }

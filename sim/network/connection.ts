@@ -6,7 +6,9 @@ import { InFlight } from './in-flight.js'
 import type { LinkEnd } from './in-flight.js'
 import type { Link } from './link.js'
 
-/** How long Linux retransmits without an answer before it drops a connection (`tcp_retries2`), in virtual µs. */
+/**
+ * How long Linux retransmits without an acknowledgement before it drops a connection (`tcp_retries2`), in virtual µs.
+ */
 export const TCP_GIVES_UP_US = 924_600_000
 
 export interface WaitingFrame extends Queued {
@@ -46,7 +48,7 @@ export class Peer {
   /** Whether the newest connection was relayed. */
   wasRelayed = false
   /**
-   * Whether the peer refuses this process, because the peer is already connected to another process with our peer id.
+   * Whether the peer rejects this process, because the peer is already connected to another process with our peer id.
    * The peer will soon close the connection.
    */
   isRefusing = false
@@ -94,7 +96,7 @@ export function joinEnds(own: EndParts, others: EndParts): End {
 
 /**
  * One end of a connection. As with TCP, each side has its own view of whether the connection is open. If one side
- * closes it, the other side learns this after a delay, or notices only that its frames are not answered.
+ * closes it, the other side learns this after a delay, or notices only that its frames are not acknowledged.
  */
 export class End implements LinkEnd {
   readonly owner: EndOwner
@@ -234,6 +236,6 @@ export class End implements LinkEnd {
   }
 }
 
-/** Whether the other end of this connection would answer a ping. */
+/** Whether the other end of this connection would respond to a ping. */
 export const answers = (end: End): boolean =>
   end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut

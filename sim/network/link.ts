@@ -83,13 +83,13 @@ export class Link {
   readonly #waiting: StreamTurns
   /**
    * Frames that were sent at the current instant on a link without a bandwidth limit. This queue does not delay them,
-   * but only enforces the real transport's limits. The real transport queues frames until the sender's turn (a pass of
-   * its main loop) has ended, and drops those that exceed its limits.
+   * but only enforces the real transport's limits. The real transport queues frames until the sender's turn has ended,
+   * and drops those that exceed its limits.
    */
   readonly #turn: ChannelQueue<Frame>
   /** The time at which the frames in `#turn` were sent. */
   #turnUs = -1
-  /** The piece of a frame that is currently being transmitted with limited bandwidth. */
+  /** The chunk of a frame that is currently being transmitted with limited bandwidth. */
   #transmitting: Piece | undefined
   readonly #recorder: Recorder
 
@@ -189,7 +189,7 @@ export class Link {
     this.#transmitNext()
   }
 
-  /** Lets the receiver know of bytes of large values, which it sees before their frame is complete. */
+  /** Reports the transmitted bytes of a large value to the receiver, before the value's frame is complete. */
   #count({ channel, end }: Frame, sizeBytes: number): void {
     if (channel === 'values' && !this.isCut && !end.isSilent && !end.isBroken) end.other.peer.valueBytes += sizeBytes
   }

@@ -2,20 +2,20 @@ import type { Multiaddr } from '../../src/base/index.js'
 import { SOURCE_ADDRESSES_MAX } from '../../src/ports/index.js'
 import type { AddressSource, Resolution } from '../../src/ports/index.js'
 
-/** The name that `World` gives to the addresses of all its nodes, whether they run or not. */
+/** The DNS name that `World` gives to the addresses of all its nodes, whether they run or not. */
 export const NODES_NAME = '/dns4/nodes.test/tcp/9080' as Multiaddr
 
-/** `stale`: the answers stay as they were, like those of a cache. */
+/** The faults of the name server. With `stale`, it keeps returning old records, like a cache. */
 export const NAME_FAULTS = ['stale', 'failing', 'slow'] as const
 export type NameFault = (typeof NAME_FAULTS)[number]
 
-/** What names and the LAN resolve to. It is the same for all who ask, and cuts do not affect it. */
+/** Simulates DNS and LAN discovery. All nodes get the same results, and network cuts have no effect. */
 export class NameServer {
   /** The present addresses of each source. Any other source has none. */
   readonly records = new Map<AddressSource, () => readonly Multiaddr[]>()
   readonly #faults = new Set<{ readonly fault: NameFault; readonly cached: Map<AddressSource, readonly Multiaddr[]> }>()
 
-  /** How long an answer takes. */
+  /** The latency of a lookup, in µs. */
   get delayUs(): number {
     return this.#find('slow') === undefined ? 1000 : 3_000_000
   }

@@ -17,7 +17,7 @@ export interface SnapshotHost {
   forget(stream: SnapshotStream): void
 }
 
-/** One snapshot in transfer. The receiver requests each frame, and ends the stream with an answer. */
+/** One snapshot in transfer. The receiver requests each frame, and ends the stream with a response. */
 export class SnapshotStream implements EndStream {
   readonly number: number
   readonly sender: End
@@ -97,7 +97,7 @@ export class SnapshotStream implements EndStream {
 
   /**
    * Ends the stream from the receiver's side.
-   * @param error why the receiver gives up, or undefined if it has received everything
+   * @param error why the receiver aborts, or undefined if it has received everything
    */
   answer(error: string | undefined): void {
     if (this.#isReceiverOver) return

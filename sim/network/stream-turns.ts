@@ -12,7 +12,7 @@ const PIECE_BYTES = 64 * 1024
 export interface Piece {
   readonly sizeBytes: number
   readonly frame: Frame
-  /** Whether this is the frame's last piece. */
+  /** Whether this is the frame's last chunk. */
   readonly isLast: boolean
 }
 
@@ -51,7 +51,7 @@ export class StreamTurns {
   }
 
   /**
-   * Removes and returns the next piece, or undefined if no frame is waiting. Frames of closed connections are dropped.
+   * Removes and returns the next chunk, or undefined if no frame is waiting. Frames of closed connections are dropped.
    */
   nextPiece(): Piece | undefined {
     for (const [channel, stream] of this.#streams) {

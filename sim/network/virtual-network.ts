@@ -17,9 +17,8 @@ import type { Legs, TransportNetwork, VirtualTransport } from './virtual-transpo
 export { VirtualTransport } from './virtual-transport.js'
 
 /**
- * If a connected peer connects again, the process on the older connection has this many µs to answer. If it does not
- * answer, the newer connection replaces the older one. The real transport has the same limit
- * (src/net/transport/processes.ts).
+ * If a connected peer connects again, the process on the older connection has this many µs to respond. Otherwise the
+ * newer connection replaces the older one. The real transport has the same limit (src/net/transport/processes.ts).
  */
 const INCUMBENT_ANSWER_US = 1_500_000
 /** Maximum size of a garbage frame in bytes. */
@@ -44,7 +43,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   readonly #links = new Map<string, Map<string, Link>>()
   readonly #cuts = new Set<Link>()
   readonly #snapshots = new Map<number, SnapshotStream>()
-  /** The home of each address that is behind NAT. */
+  /** For each address behind NAT, the number of its private network ("home"). */
   #homes: ReadonlyMap<string, number> | undefined
   #snapshotCount = 0
   #unsettledCount = 0
@@ -109,12 +108,12 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     return home !== undefined && home !== this.#homes?.get(from)
   }
 
-  /** Whether the homes let at least one of two addresses dial the other. */
+  /** Whether NAT lets at least one of two addresses dial the other. */
   hasDirectWay(one: string, other: string): boolean {
     return !this.isHidden(one, other) || !this.isHidden(other, one)
   }
 
-  /** From now on, dials to this address get no answer, not even a refusal. */
+  /** From now on, dials to this address time out instead of being refused. */
   makeUnreachable(address: string): void {
     this.#unreachable.add(address)
   }
@@ -280,8 +279,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     const isConnected = own.ends.some((end) => end.isSound && (legs !== undefined || end.link.relay === undefined))
     const dead = [...own.ends, ...others.ends]
     if (!isConnected) {
-      // Each side pings the other on the old connection, gets no answer, and closes it. A relayed connection is
-      // closed in favour of a direct one even if it answers.
+      // Each side pings the other on the old connection, gets no response, and closes it. A relayed connection is
+      // closed in favour of a direct one even if it responds.
       this.events.after(INCUMBENT_ANSWER_US, () => {
         for (const end of dead) end.close('this connection does not answer, but a newer one does')
       })
@@ -307,7 +306,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
 
   /**
    * Decides between two processes with the same identity: one that is already connected, and one that connects now. If
-   * the first one answers, it stays, and the second one is refused. Otherwise the second one replaces it, after the
+   * the first one responds, it stays, and the second one is rejected. Otherwise the second one replaces it, after the
    * same timeout as in the real transport.
    */
   #compete(dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], again: () => void): void {

@@ -49,12 +49,9 @@ export interface TransportNetwork {
   detach(endpoint: VirtualTransport): void
   /** The running process at an address; undefined if there is none. */
   at(address: string): VirtualTransport | undefined
-  /**
-   * Whether dials to an address get no answer at all, not even a refusal, because no reachable machine has that
-   * address.
-   */
+  /** Whether dials to an address time out instead of being refused, because no reachable machine has that address. */
   isUnreachable(address: string): boolean
-  /** Whether a NAT router drops the dials to an address that come from another one. */
+  /** Whether a NAT router drops dials from `from` to `address`. */
   isHidden(address: string, from: string): boolean
   /** Whether transports relay for each other. */
   readonly hasRelays: boolean
@@ -91,10 +88,10 @@ export class VirtualTransport implements Transport, EndOwner {
   readonly #peers = new Map<PeerId, Peer>()
   /** Addresses that `dial` is trying. Another call with such an address starts no second dial. */
   readonly #dials = new Set<Multiaddr>()
-  /** The process that answered the last `dial` of each address. */
+  /** The process that accepted the last `dial` of each address. */
   readonly #answered = new Map<string, VirtualTransport>()
   #relays: readonly PeerId[] = []
-  /** How many members that are not among `#relays` have been asked to relay. */
+  /** The number of relay requests sent to members that are not among `#relays`. */
   #askedCount = 0
   #isAlive = true
 
@@ -178,13 +175,13 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /**
-   * To be called when the peer `by` refuses this process, because `by` is already connected to another process with our
+   * To be called when the peer `by` rejects this process, because `by` is already connected to another process with our
    * peer id. `frame` has the reason.
    */
   refused(by: PeerId, remote: string, frame: Uint8Array): void {
     const peer = this.peer(by)
     peer.waiting = undefined
-    // This process is connected to another process with that peer's identity, so the refusal does not matter.
+    // This process is connected to another process with that peer's identity, so the rejection does not matter.
     if (peer.ends.length > 0) return
     peer.isRefusing = true
     this.notify({ kind: 'peer-connected', peer: by, remote: remote as Multiaddr })
@@ -310,7 +307,7 @@ export class VirtualTransport implements Transport, EndOwner {
     return [...this.#relays, ...[...others.slice(from), ...others.slice(0, from)].slice(0, OTHER_RELAYS_MAX)]
   }
 
-  /** Asks one relay after the other to connect this process with a peer. */
+  /** Dials a peer through each relay in turn. */
   #dialThrough([relay, ...later]: readonly PeerId[], peer: Peer, failed: () => void): void {
     if (relay === undefined) return failed()
     const first = this.#legTo(relay)
@@ -407,7 +404,7 @@ export class VirtualTransport implements Transport, EndOwner {
     })
   }
 
-  /** The memory for partly received frames of non-members is not capped, because here frames arrive whole. */
+  /** The memory for partly received frames of non-members is not capped, because here frames arrive complete. */
   trust(peer: PeerId, isMember = true): void {
     Object.assign(this.peer(peer), { isTrusted: true, isMember })
   }

@@ -47,7 +47,10 @@ type ReadDisk = (range: KeyRange) => DiskEntry[]
  */
 export class Observer implements Watcher {
   readonly access: AccessChecks
-  /** What a record that is written counts as. */
+  /**
+   * Maps a written value to the value that the checks see. `Damage` uses this to treat a hole as the value that it
+   * replaces.
+   */
   asWritten = (_key: Uint8Array, value: Uint8Array): Uint8Array => value
   readonly #reporter: ViolationReporter
   readonly #checks: ClusterChecks
@@ -58,7 +61,7 @@ export class Observer implements Watcher {
   readonly #disks = new Map<string, ReadDisk>()
   /** Batches that are not durable yet, by node, with their log records. */
   readonly #submitted = new Map<string, Map<readonly DiskOperation[], ScannedLogs>>()
-  // The event that is being checked:
+  // The following fields describe the event that is being checked.
   #atUs = 0
   #node = new NodeModel('')
   #to = ''
@@ -282,7 +285,7 @@ export class Observer implements Watcher {
 
   /**
    * To be called when a node's disk gets too full to hold both a replica's old state and an incoming snapshot. The node
-   * is then allowed to delete the old state before it has the whole snapshot.
+   * is then allowed to delete the old state before it has the complete snapshot.
    */
   lacksFreeSpace(node: string): void {
     this.#checks.shortOfSpace.add(node)
@@ -305,7 +308,7 @@ export class Observer implements Watcher {
   }
 
   /**
-   * Finds a problem in these nodes' cluster maps after all plans (changes to the number of partitions) have ended.
+   * Finds a violation in these nodes' cluster maps after all plans (changes to the number of partitions) have ended.
    * Returns undefined if there is none.
    * @param count the expected number of partitions. By default, the number that the last plan led to.
    */

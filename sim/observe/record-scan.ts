@@ -265,7 +265,10 @@ function indexAt(key: Uint8Array): number {
  */
 export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || (key[4] as number) <= 1
 
-/** In a state record, the varint fields from this one on describe the replica's own log, which may differ. */
+/**
+ * In a state record, the varint fields from this one on describe the replica's own log, which may differ between
+ * replicas.
+ */
 const FIRST_LOG_FIELD = 12
 
 /**

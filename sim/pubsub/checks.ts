@@ -7,13 +7,15 @@ import type { Links } from './links.js'
 
 export type Violate = (promise: keyof typeof RUN_PROMISES, text: string, node?: string) => void
 
-/** A call that is answered within this many µs has not given up on a node that was steady when it began. */
+/**
+ * A call that returns within this many µs cannot have timed out on a node whose link was steady when the call began.
+ */
 const CONFIRMED_US_MAX = 1_500_000
 
-/** Why a node must know of a call on another one. */
+/** The reason why a node must know of a subscription change on another node. */
 type Reason = 'on the same node' | 'confirmed' | 'caught up'
 
-/** Holds the clients' history against what the simulator did to the links and processes. */
+/** Checks the pub/sub clients' history against the recorded states of links and processes. */
 export class Checks {
   readonly #history: History
   readonly #links: Links
@@ -27,7 +29,7 @@ export class Checks {
     this.#violate = violate
   }
 
-  /** @param firstLossUs from when on a script's messages may be lost, which causes gaps on steady links too */
+  /** @param firstLossUs the time from which a script's messages may be lost, which causes gaps on steady links too */
   run(firstLossUs: number): void {
     const { messages, subscriptions, counts } = this.#history
     /** For each publisher and receiver, the first arrival of the present message or a later one. */
@@ -51,7 +53,10 @@ export class Checks {
     }
   }
 
-  /** Why `at` must know of a call on `of` from `fromUs` to `untilUs`, if it must. */
+  /**
+   * Returns the reason why process `at` must know of a call on process `of` from `fromUs` to `untilUs`, or undefined if
+   * it need not.
+   */
   #knows(at: Process, of: Process, call: Call, fromUs: number, untilUs: number): Reason | undefined {
     const links = this.#links
     const { calledUs, answeredUs } = call
@@ -64,7 +69,7 @@ export class Checks {
     return isCaughtUp(calledUs + ARRIVAL_US) ? 'caught up' : undefined
   }
 
-  /** Whether `at` may take a subscription into account at some time of a call. */
+  /** Whether process `at` is allowed to count the subscription at some time during the call. */
   #mayKnow(at: Process, { process, begin, end }: Subscription, { calledUs, answeredUs }: Call): boolean {
     if (begin.calledUs > answeredUs) return false
     if (at !== process && this.#links.since('apart', at, process, calledUs, answeredUs) <= calledUs) return false
@@ -90,7 +95,10 @@ export class Checks {
     this.#violate('pubsub-promise', `${subscriber} (${known}) did not get ${messageText(message)}`, process.node.name)
   }
 
-  /** The gap has to come after the message, or a subscriber that reloads at each gap would stay out of date. */
+  /**
+   * Checks that a missed message is followed by a gap notification. An earlier one does not count: a subscriber that
+   * reloads at each gap would stay stale.
+   */
   #checkGap(message: Message, { process, topic, begin, end, got, gapsUs }: Subscription): void {
     if (got.has(message) || message.receiverCount === undefined || message.calledUs < begin.answeredUs) return
     const dueUs = this.#findGapDeadlineUs(message, process)
@@ -101,7 +109,10 @@ export class Checks {
     this.#violate('pubsub-gap', text, process.node.name)
   }
 
-  /** When `at` has lost its connection to the publisher's process, or has caught up with that or a later one. */
+  /**
+   * The deadline for a gap notification: when `at` has lost its connection to the publisher's process, or has caught up
+   * with that process or a later one.
+   */
   #findGapDeadlineUs({ process: from, calledUs }: Message, at: Process): number {
     const links = this.#links
     const processes = [...links.seen.keys()].filter(({ node }) => node === from.node)

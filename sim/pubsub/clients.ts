@@ -10,7 +10,7 @@ import type { Call, History, Message, Name, Process, Subscription } from './hist
 /** How long `SUBSCRIBE` and `UNSUBSCRIBE` may take, in µs: 2 s, and two turns of a slow node. */
 const ANSWER_US_MAX = 2_015_000
 const SUBSCRIBERS_PER_PROCESS = 3
-/** A payload begins with this and its message's number, by which it is also found in frames. */
+/** The prefix of every payload, followed by the message's number. Also used to find payloads in frames. */
 const MARK = '<message '
 
 interface Client extends Subscriber {
@@ -23,7 +23,9 @@ const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.
 const named = (kind: Topic['kind'], bytes: Uint8Array): Name | undefined =>
   TOPICS.find((each) => each.kind === kind && each.name === asBuffer(bytes).toString())
 
-/** Publishers and subscribers. They record a history, and check at once what needs no knowledge of the links. */
+/**
+ * Publishers and subscribers. They record a history, and immediately run the checks that do not depend on link states.
+ */
 export class PubSubClients {
   readonly history: History = { subscriptions: [], messages: [], counts: [] }
   readonly #world: World
@@ -54,7 +56,7 @@ export class PubSubClients {
       : undefined
   }
 
-  /** Makes one random call. As soon as a subscription has begun or ended, another node is asked about it. */
+  /** Makes one random call. As soon as a subscription has begun or ended, another node is queried for it. */
   act(processes: () => readonly Process[]): void {
     const random = this.#random
     const process = pick(this.#random, processes())
@@ -99,7 +101,7 @@ export class PubSubClients {
   #newClient(process: Process): Client {
     const active = new Map<Name, Subscription>()
     const newest = new Map<Process, Message>()
-    /** Outlives a subscription, so that a repetition is also found after subscribing again. */
+    /** The received messages. Kept across subscriptions, to detect duplicates after resubscribing. */
     const got = new Map<Name, Set<Message>>()
     const deliver: Subscriber['deliver'] = ({ kind, channel, payload }, { kind: topicKind, name }) => {
       const fail: Violate = (promise, text) => this.#violate(promise, `a subscriber got ${text}`, process.node.name)
@@ -140,14 +142,14 @@ export class PubSubClients {
     return found
   }
 
-  /** Begins a call that must be answered once, and in time. @returns the call, and what to do with its answer */
+  /** Begins a call that must get exactly one response, in time. @returns the call, and the callback for its response */
   #timed(process: Process, what: string, then: () => void): [Call, () => void] {
     const { node, transport } = process
     const { events } = this.#world
     const call: Call = { calledUs: this.#nowUs(), answeredUs: Infinity }
     const check = (): void => {
       if (call.answeredUs < Infinity || !transport.isAlive) return
-      // A pause may have begun before the call's first turn, in which the node starts to count.
+      // A pause may have begun before the call's first turn, in which the node starts its timeout.
       const leftUs = pauseEndUs(process) + ANSWER_US_MAX - events.nowUs
       if (leftUs > 0) events.after(leftUs, check)
       else this.#violate('pubsub-answer', `${what} was not answered within 2 s`, node.name)
@@ -243,7 +245,7 @@ export class PubSubClients {
     })
   }
 
-  /** Asks for a topic's count in both ways. */
+  /** Queries a topic's subscriber count, and checks that `subscriberCount` and `topics` agree. */
   count(process: Process, topic: Name): void {
     const api = this.#api(process)
     if (api === undefined) return

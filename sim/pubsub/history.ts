@@ -7,9 +7,12 @@ import type { VirtualNode } from '../world/world.js'
 export interface Process {
   readonly node: VirtualNode
   readonly transport: VirtualTransport
-  /** When it was first seen running. */
+  /** When the process was first seen running. */
   readonly startedUs: number
-  /** The end of its last pause. Healing resets the node's value, but a turn that was put off stays so. */
+  /**
+   * The end of the process's last pause. Kept here because healing resets the node's value, although a postponed turn
+   * stays postponed.
+   */
   pausedUntilUs: number
 }
 
@@ -33,24 +36,24 @@ export interface Subscription {
   readonly begin: Call
   end: Call | undefined
   readonly got: Set<Message>
-  /** When its subscriber was told of a gap. */
+  /** The times at which the subscriber got a gap notification. */
   readonly gapsUs: number[]
 }
 
 export interface Message extends Call {
-  /** Rises with the time of the call. */
+  /** The message's sequence number, in the order of the publish calls. */
   readonly number: number
   readonly process: Process
   readonly channel: Name<Publication['kind']>
   readonly payload: Buffer
   receiverCount: number | undefined
-  /** When a subscriber of each process first got it. */
+  /** For each process, when one of its subscribers first received the message. */
   readonly arrivals: Map<Process, number>
   /** The peers to which a frame with the payload was sent. */
   readonly sentTo: Set<PeerId>
 }
 
-/** What a node said about the subscribers of a topic. */
+/** A subscriber count that a node reported for a topic. */
 export interface Count {
   readonly process: Process
   readonly topic: Name
@@ -58,7 +61,7 @@ export interface Count {
   readonly count: number
 }
 
-/** All that the clients did and saw. */
+/** The recorded calls and results of all pub/sub clients. */
 export interface History {
   readonly subscriptions: Subscription[]
   readonly messages: Message[]

@@ -10,9 +10,9 @@ import type { Process } from './history.js'
 const STALL_US_MAX = 100_000
 /** On a steady link, a message or a change of subscriptions arrives within this many µs. */
 export const ARRIVAL_US = 5 * STALL_US_MAX
-/** Once a link has been steady for this many µs, all that it had to repeat or to learn has arrived. */
+/** Once a link has been steady for this many µs, all retransmissions and subscription updates have arrived. */
 export const CATCH_UP_US = 1_000_000 + ARRIVAL_US
-/** How often the links are looked at, in µs. A slow node has had a turn by then. */
+/** How often the links are sampled, in µs. A slow node has had a turn by then. */
 export const LOOK_EVERY_US = 20_000
 
 /**
@@ -20,19 +20,19 @@ export const LOOK_EVERY_US = 20_000
  * - `steady`: besides, their frames arrive in order, and no frame or process is held up for over `STALL_US_MAX`.
  * - `apart`: the first process has no connection to the second, and is not paused.
  *
- * Two members without copies have no connection of their own. Their state is the one that both have with all members.
+ * Two members without replicas have no connection of their own. Their state is the one that both have with all members.
  */
 const STATES = ['connected', 'steady', 'apart'] as const
 type State = (typeof STATES)[number]
 
 interface Span {
-  /** Changes with each new connection, even if that opens and closes between two looks. */
+  /** Identifies the connection. Changes with each new one, even if it opens and closes between two samples. */
   readonly stamp: number
   readonly fromUs: number
   untilUs: number
 }
 
-/** One direction between two processes. */
+/** One direction of the link between two processes. */
 interface Way {
   readonly spans: Record<State, Span[]>
   /** The frames that have not arrived yet, the oldest first. */
@@ -43,12 +43,15 @@ interface Way {
 
 type Sight = Record<State, boolean> & { readonly stamp: number }
 
-/** The channels on which a lost frame can delay a message: its own, and that of the handshake. */
+/** The channels on which a lost frame can delay a message: pub/sub itself, and the handshake's channel. */
 const isWatched = (channel: ChannelName): boolean => channel === 'pubsub' || channel === 'cluster'
 
-/** Records when which processes were connected. It looks only at the virtual network and the virtual machines. */
+/**
+ * Records when each pair of processes was connected. Reads only the virtual network and machines, never a node's own
+ * state.
+ */
 export class Links {
-  /** The processes that ran at the last look. */
+  /** The processes that were running at the last sample. */
   readonly running = new Map<VirtualTransport, Process>()
   /** All processes that there have been: when each was last seen running, and last seen not paused. */
   readonly seen = new Map<Process, { readonly runningUs: number; readonly awakeUs: number }>()
@@ -75,7 +78,7 @@ export class Links {
     return Infinity
   }
 
-  /** The first time after `fromUs` at which `at` had been apart from `of` for `ARRIVAL_US`, or Infinity. */
+  /** The first time after `fromUs` at which `at` had been disconnected from `of` for `ARRIVAL_US`, or Infinity. */
   apartUs(at: Process, of: Process, fromUs: number): number {
     const span = this.#way(at, of).spans.apart.find(
       (each) => each.fromUs > fromUs && each.untilUs >= each.fromUs + ARRIVAL_US
@@ -83,7 +86,7 @@ export class Links {
     return (span?.fromUs ?? Infinity) + ARRIVAL_US
   }
 
-  /** Whether all processes that had started by then have had steady links from the first look on. */
+  /** Whether all processes that had started by then have had steady links since the first sample. */
   wasHealthyUntil(atUs: number): boolean {
     const started = [...this.seen.keys()].filter(({ startedUs }) => startedUs <= atUs + LOOK_EVERY_US)
     return started.every((at) => started.every((of) => at === of || this.since('steady', at, of, atUs) === -Infinity))
@@ -117,7 +120,7 @@ export class Links {
     return way
   }
 
-  /** To be called every `LOOK_EVERY_US`. */
+  /** Samples the state of all links. To be called every `LOOK_EVERY_US`. */
   look(): void {
     const { nodes, withoutCopies, events } = this.#world
     const { nowUs } = events
@@ -150,7 +153,7 @@ export class Links {
       if (last?.untilUs === this.lookedUs && last.stamp === sight.stamp) last.untilUs = nowUs
       else {
         const noticeUs = isIndirect && state === 'apart' ? CATCH_UP_US : LOOK_EVERY_US
-        // Before the first look there are no subscriptions to catch up with.
+        // Before the first sample there are no subscriptions to catch up with.
         spans.push({ stamp: sight.stamp, fromUs: this.lookedUs < 0 ? -Infinity : nowUs + noticeUs, untilUs: nowUs })
       }
     }

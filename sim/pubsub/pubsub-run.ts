@@ -15,13 +15,14 @@ const SETTLE_MS = 90_000
 /** How long a call of a client may take in a healed cluster, in virtual ms. Its links have no long delays. */
 const CALM_ANSWER_MS = 200
 /**
- * One in this many calls floods its links, at most once in a run. While a node is paused, that holds publishers back.
+ * One in this many calls floods its links, at most once in a run. While a node is paused, a flood causes backpressure
+ * on publishers.
  */
 const [FLOOD_ONE_IN, FLOOD_IN_PAUSE_ONE_IN] = [1000, 20]
-/** More than a link may have unconfirmed. */
+/** The size of a flood, which exceeds a link's limit of unacknowledged bytes. */
 const FLOOD_BYTES = 2_400_000
 
-/** Carries out the step `pubsub`. */
+/** Executes the scenario step `pubsub`. */
 export class PubSubRun {
   readonly totals = new Totals()
   readonly #world: World
@@ -49,7 +50,7 @@ export class PubSubRun {
       onSent?.(from, to, channel, payload)
       this.#links.sent(from, to, channel, payload)
       if (channel !== 'pubsub') return
-      // A member passes on the frames between members without copies.
+      // Frames between members without replicas are forwarded by another member.
       for (const message of this.#clients.messagesIn(payload)) message.sentTo.add(decodePubSubFrame(payload).to ?? to)
     }
     network.onDelivered = (to, from, channel, payload) => {
@@ -65,10 +66,10 @@ export class PubSubRun {
 
   readonly #running = (): Process[] => [...this.#links.running.values()].filter(({ transport }) => transport.isAlive)
 
-  /** Starts the clients. @returns what stops them */
+  /** Starts the clients. @returns a function that stops them */
   start(operationsPerSecond: number): () => void {
     let isOver = operationsPerSecond === 0
-    // Not on all nodes, because one without subscribers handles its links differently.
+    // Only every second node, because a node without subscribers handles its links differently.
     for (const process of this.#running().filter((_, at) => at % 2 === 0)) this.#clients.addPermanentSubscriber(process)
     const next = (): void => {
       if (isOver) return

@@ -5,9 +5,9 @@ const IMPORT = /^import \{[^}]*\} from '(\.[^']+)';?$/
 const EXPORT = /^export (?=(?:async )?(?:function|class|const) )/
 
 /**
- * Joins compiled modules into one classic script: each module once, after the modules that it imports, and without
- * import and export statements. Top-level names must therefore be unique across modules; otherwise the script does not
- * compile.
+ * Concatenates compiled modules into one classic script: each module once, after the modules that it imports, and
+ * without import and export statements. Top-level names must therefore be unique across modules; otherwise the script
+ * does not compile.
  *
  * @param entry the compiled module to begin with
  */

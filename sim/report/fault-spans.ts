@@ -15,7 +15,7 @@ const CUTS: ReadonlySet<Action['do']> = new Set([
   'star',
   'flap'
 ])
-/** Lasting faults of disks. */
+/** Disk faults that persist until they are ended. */
 const LASTING: ReadonlySet<DiskFault> = new Set(['stall', 'slow', 'full', 'out-of-space', 'read-error', 'lies'])
 /** The text that is recorded when the network heals. */
 const HEAL = 'heal'

@@ -82,7 +82,7 @@ const place = ({
   readonly term: number
 }): string => `${kind} ${partitionText(partition)} t${term}`
 
-/** A request and its answer, e.g. `#17 set key-3 = "v12" → ok after 3.200 ms`. */
+/** A request and its response, e.g. `#17 set key-3 = "v12" → ok after 3.200 ms`. */
 export function operationText({ number, kind, key, value, calledUs, returnedUs, answer }: RecordedOperation): string {
   const asked = `#${number} ${kind} ${key}${kind === 'set' ? ` = ${valueText(value)}` : ''}`
   const got = kind === 'get' && answer === 'ok' ? valueText(value) : answer

@@ -103,6 +103,6 @@ export interface KeyStory {
   readonly order: readonly number[]
   /** The number of the first operation that cannot follow the operations in `order`, or -1 if there is none. */
   readonly blocked: number
-  /** The reason for the verdict, as readable text; empty if no problem was found. */
+  /** The reason for the verdict, as readable text; empty if no violation was found. */
   readonly text: string
 }

@@ -15,9 +15,9 @@ import type { SelectionContext } from './selectors.js'
 import { TokenHolders } from './token-holders.js'
 import type { HoldersContext } from './token-holders.js'
 
-/** How often the operators look at the nodes, in virtual µs. */
+/** How often the operators poll the nodes, in virtual µs. */
 const CHECK_EVERY_US = 100_000
-/** How long the operators wait before they repeat a command, or restart a stolen node, in virtual µs. */
+/** How long the operators wait before they retry a command, or restart a stolen node, in virtual µs. */
 const AGAIN_US = 2_000_000
 /** How long the invites that operators make on their own are valid, in ms. */
 const TTL_MS = 600_000
@@ -35,8 +35,8 @@ export interface AccessContext extends HoldersContext {
 }
 
 /**
- * The operators who invite nodes and revoke nodes and tokens. If a scenario can close its cluster, they also follow the
- * advice of every node that asks for an invite, such as a replacement, or the loser of a race for one invite.
+ * Simulates the operators who invite nodes and revoke nodes and tokens. If a scenario can close its cluster, they also
+ * invite every node that reports that it needs an invite, such as a replacement, or the loser of a race for one invite.
  */
 export class Access {
   readonly holders: TokenHolders
@@ -44,13 +44,13 @@ export class Access {
   readonly #lost: Set<string>
   readonly #random: Prng
   readonly #canClose: boolean
-  /** The revocations that no durable map has yet, by peer id, with what follows each. */
+  /** The revocations that no durable map has yet, by peer id, each with its completion callback. */
   readonly #revoking = new Map<PeerId, () => void>()
-  /** The peers that ignore the refusals of other nodes. */
+  /** The revoked peers that keep running although other nodes reject them. */
   readonly #stubborn = new Set<PeerId>()
-  /** For each node, the time before which it is not looked at again, in µs. */
+  /** For each node, the time before which it is not polled again, in µs. */
   readonly #leftUntilUs = new Map<VirtualNode, number>()
-  /** The names of the tokens whose revocation was asked for. */
+  /** The names of the tokens whose revocation was requested. */
   readonly #unwanted = new Set<string>()
   #count = 0
 
@@ -139,9 +139,9 @@ export class Access {
   }
 
   /**
-   * Asks for a node's revocation, and repeats that until it has happened, as long as the cluster can continue without
-   * the node.
-   * @param isOver whether the faults have ended, after which it is not asked for again
+   * Requests a node's revocation, and retries until it has happened, as long as the cluster can continue without the
+   * node.
+   * @param isOver whether the faults have ended, after which there are no more retries
    * @param revoked called once a durable map has the revocation
    */
   revoke(
@@ -192,7 +192,7 @@ export class Access {
     const certificate = node.invite?.proof.certificate
     if (certificate !== undefined && certificate.expiresAtMs <= node.clock.wallMs(world.events.nowUs) + 1000)
       return true
-    // A node may refuse by a map that is not durable yet, so the verdict has to wait.
+    // A rejection may be based on a map that is not durable yet, so the check is deferred.
     world.events.after(AGAIN_US, () => {
       const isUnused =
         observer.access.newest?.admission?.invites.find(({ key }) => key === certificate?.key)?.state === 'unused'
@@ -208,7 +208,7 @@ export class Access {
     const { world, violate } = this.#context
     const waiting = (): VirtualNode[] =>
       [...world.nodes.values()].filter((node) => !this.#lost.has(node.name) && node.driver?.status().admitted !== true)
-    await world.run(TIMEOUT.timeoutMs) // for the commands that are under way
+    await world.run(TIMEOUT.timeoutMs) // lets in-flight commands finish
     for (let waitedMs = 0; waitedMs < ADMITTED_MS && waiting().length > 0; waitedMs += 100) await world.run(100)
     for (const { name, driver, fatal } of waiting())
       violate('liveness', `after healing, it is not admitted: ${fatal ?? driver?.status().reasons.join('; ')}`, name)
@@ -223,7 +223,7 @@ export class Access {
     return members[this.#random.below(Math.max(1, members.length))]
   }
 
-  /** Gives one invite to all of these nodes that are no members, and starts them with it. */
+  /** Gives one invite to all of these nodes that are not members, and starts them with it. */
   #invite(through: VirtualNode, nodes: readonly VirtualNode[], ttlMs: number): void {
     const { world, observer, commands } = this.#context
     const answered = commands.ask('invite', through, () => undefined)

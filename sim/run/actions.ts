@@ -66,9 +66,9 @@ type TimeAction = Extract<Action, { readonly do: 'pause' | 'slow' | 'clock-jump'
 type ImageAction = Extract<Action, { readonly do: 'image' | 'restore' | 'copy' }>
 type RequestAction = Extract<Action, { readonly do: 'set' | 'delete' | 'get' }>
 
-/** Carries out the steps of a scenario: faults, repairs and requests. */
+/** Executes the steps of a scenario: faults, repairs and requests. */
 export class Actions {
-  /** Number of steps carried out, by action. */
+  /** Number of steps executed, by action. */
   readonly counts = new Map<string, number>()
   /**
    * Nodes that are no longer expected to run: their machine was lost, they have left the cluster, or the scenario
@@ -468,7 +468,7 @@ export class Actions {
             : `cancel the plan through ${through.name}`,
           [through.name]
         )
-        // The cluster may refuse the command, depending on what else is in progress.
+        // The cluster may reject the command, depending on what else is in progress.
         if (action.do === 'scale') this.#context.commands.scale(action.partitions, through)
         else this.#context.commands.cancelPlan(through)
         return

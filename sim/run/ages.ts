@@ -4,7 +4,7 @@ import type { World } from '../world/world.js'
 import type { Clients } from './clients.js'
 
 /**
- * The answer to a local read states the maximum age (staleness) of its data. While every master can be reached, that
+ * The response to a local read states the maximum age (staleness) of its data. While every master can be reached, that
  * age has to stay below this limit, in ms. The limit allows for quiescent Raft groups (idle groups whose master sends
  * no heartbeats), in which the age is up to two seconds.
  */
@@ -33,8 +33,8 @@ export function keyIn(partition: number, partitions: number, name: string): stri
 
 /**
  * Checks that in a healthy and idle cluster, every node states a useful age for local reads of each partition. Without
- * this check, nodes could always answer "age unknown".
- * @returns a description of a node that still states no useful age after `limitMs`, with its answer, or undefined if
+ * this check, nodes could always report "age unknown".
+ * @returns a description of a node that still states no useful age after `limitMs`, with its response, or undefined if
  * all nodes state a useful age
  */
 export async function vagueAge(
@@ -84,7 +84,7 @@ async function vagueAgeNow(
 }
 
 /**
- * Describes the error or the excessive age in an answer to a local read. Returns undefined if the answer states a
+ * Describes the error or the excessive age in a response to a local read. Returns undefined if the response states a
  * useful age.
  */
 function vaguenessOf(answer: KvAnswer, ageMsMax: number): string | undefined {

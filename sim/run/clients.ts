@@ -12,10 +12,7 @@ const RETRY_US_MAX = 200_000
  * One in this many operations is accompanied by a local read of the same key, which is allowed to return a stale value.
  */
 const LOCAL_READ_EVERY = 4
-/**
- * Every Nth get takes the short way for many keys, if its timeout is long enough for that and for the usual way
- * afterwards.
- */
+/** Every Nth get takes the multi-key fast path, if its timeout leaves time for a fallback to the normal path. */
 const NEARBY_READ_EVERY = 3
 const NEARBY_TIMEOUT_MS_MIN = 200
 
@@ -33,7 +30,7 @@ interface Waiting {
   readonly over: (answer: KvAnswer | undefined) => void
 }
 
-/** The clients of a simulated cluster: they send requests to nodes, record the answers, and retry. */
+/** The clients of a simulated cluster: they send requests to nodes, record the responses, and retry. */
 export class Clients {
   readonly history = new History()
   readonly #world: World
@@ -45,7 +42,7 @@ export class Clients {
   #isActive = true
 
   /**
-   * @param paddedOneIn see `SegmentSetup`. Only the nodes see the padding: requests, answers and the history have the
+   * @param paddedOneIn see `SegmentSetup`. Only the nodes see the padding: requests, responses and the history have the
    * short values
    */
   constructor(world: World, seed: string, listener: ClientsListener, paddedOneIn = 0) {
@@ -55,7 +52,7 @@ export class Clients {
     this.#listener = listener
   }
 
-  /** Number of requests that are not answered yet. */
+  /** Number of requests in flight. */
   get waitingCount(): number {
     return this.#waiting.size
   }
@@ -110,14 +107,15 @@ export class Clients {
     this.send(node, request, (answer) => {
       if (answer?.kind === 'failed') retry()
     })
-    // The answer to this local read includes an upper bound on its staleness. That bound is checked at the end of the
+    // The response to this local read includes an upper bound on its staleness. That bound is checked at the end of the
     // run.
     if (number % LOCAL_READ_EVERY === 0 && node.driver !== undefined)
       this.send(node, { ...request, kind: 'get', value: undefined, consistency: 'local' }, () => {})
   }
 
   /**
-   * Sends one request to a running node. `over` gets the answer, or undefined if the process ended before it answered.
+   * Sends one request to a running node. `over` gets the response, or undefined if the process ended before it
+   * responded.
    */
   send(node: VirtualNode, request: Request, over: (answer: KvAnswer | undefined) => void): void {
     const { events } = this.#world
@@ -168,7 +166,7 @@ export class Clients {
     this.#listener.broken(`the value of operation ${last.number} has changed after it was returned`)
   }
 
-  /** A process has ended: its open requests are never answered, and their outcome is unknown. */
+  /** A process has ended: its in-flight requests get no response, and their outcome is unknown. */
   nodeEnded(node: VirtualNode): void {
     for (const [number, waiting] of this.#waiting)
       if (waiting.node === node && waiting.processNumber !== node.processNumber) this.#lose(number)

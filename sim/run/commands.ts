@@ -8,7 +8,7 @@ const DONE = 'done'
 /** The timeout of every command, in virtual ms. */
 const TIMEOUT_MS = 5000
 /**
- * How long to wait before asking again to remove a lost machine, in virtual µs. `scale` uses this duration too: once
+ * How long to wait before retrying the removal of a lost machine, in virtual µs. `scale` uses this duration too: once
  * the cluster has accepted a new number of partitions, the plan for that change must appear in some node's cluster map
  * within this time.
  */
@@ -16,8 +16,8 @@ const ASK_AGAIN_US = 2_000_000
 /** How often the nodes' maps are checked, in virtual µs. */
 const CHECK_EVERY_US = 100_000
 /**
- * The same until a member is seen to be leaving. The cluster may take that back within a few commits (`--access`, seed
- * 325).
+ * How often the maps are checked until a member is seen to be leaving, in virtual µs. The cluster may revert that state
+ * within a few commits (`--access`, seed 325).
  */
 const LEAVING_CHECK_EVERY_US = 2000
 
@@ -26,28 +26,28 @@ type Member = MapReport['members'][number]
 /** A command that an operator gave to change the cluster. */
 interface Command {
   readonly text: string
-  /** `DONE`, or the reason why the cluster refused. Undefined until the answer arrives. */
+  /** `DONE`, or the reason why the cluster rejected the command. Undefined until the response arrives. */
   answer: string | undefined
   /** Whether the cluster accepted the command but later undid it. */
   isRevoked: boolean
   /**
-   * Called if the answer was "done". Returns undefined if the command really took effect, or else a description of what
-   * is wrong.
+   * Called if the response was "done". Returns undefined if the command really took effect, or else a description of
+   * what is wrong.
    */
   readonly broken: (nodes: readonly VirtualNode[]) => string | undefined
-  /** The node that was asked. */
+  /** The node that received the command. */
   readonly through: VirtualNode
-  /** Identifies the process that was asked: the value of `through.processNumber` at that time. */
+  /** Identifies the process that received the command: the value of `through.processNumber` at that time. */
   readonly processNumber: number
 }
 
-/** The operators of a simulated cluster: they give commands to change it, and record the answers. */
+/** The operators of a simulated cluster: they give commands to change it, and record the responses. */
 export class Commands {
   readonly settings: SettingsWatch
   readonly #world: World
   readonly #seed: string
   readonly #asked: Command[] = []
-  /** The names of the lost machines that the operators ask the cluster to remove, by peer id. */
+  /** The names of the lost machines whose removal the operators request, by peer id. */
   readonly #declared = new Map<PeerId, string>()
 
   constructor(world: World, seed: string) {
@@ -56,7 +56,9 @@ export class Commands {
     this.#seed = seed
   }
 
-  /** Asks the cluster to remove a member. Unless the cluster refuses, the member hands over its data and stops. */
+  /**
+   * Requests the removal of a member. Unless the cluster rejects the request, the member transfers its data and stops.
+   */
   leave(name: string, through: VirtualNode): void {
     const member = memberAs(name, through)
     this.settings.askedToLeave(name)
@@ -76,7 +78,7 @@ export class Commands {
   /**
    * Like the command `gokeydb leave`, this watches whether the member really leaves. If other members are lost in the
    * meantime, the cluster may revoke the removal; this method then sets `command.isRevoked`. The watch begins when the
-   * request is sent, because the answer may arrive after the revocation.
+   * request is sent, because the response may arrive after the revocation.
    */
   #watch(command: Command, member: number): void {
     let wasLeaving = false
@@ -121,8 +123,8 @@ export class Commands {
           check(leftUs - CHECK_EVERY_US)
         })
     }
-    // Start polling without waiting for the answer, or the plan could be missed: if the node that was asked is paused,
-    // it may get the answer only after this plan has ended and another has begun.
+    // Start polling without waiting for the response, or the plan could be missed: if the receiving node is paused, it
+    // may get the response only after this plan has ended and another has begun.
     const watch = (): void => {
       check(0)
       if (!hasBegun && command.answer === undefined && through.processNumber === command.processNumber)
@@ -145,7 +147,7 @@ export class Commands {
   }
 
   /**
-   * Called for a machine that is permanently lost. The operators keep asking for its removal until the cluster has
+   * Called for a machine that is permanently lost. The operators keep requesting its removal until the cluster has
    * removed it.
    */
   declareGone(name: string, peer: PeerId): void {
@@ -162,8 +164,8 @@ export class Commands {
   }
 
   /**
-   * Finds a lost machine that is still a member, a command that was never answered, or an answer "done" that these
-   * nodes' maps contradict. Returns undefined if there is no such problem.
+   * Finds a lost machine that is still a member, a command without a response, or a "done" response that these nodes'
+   * maps contradict. Returns undefined if there is none.
    */
   problem(nodes: readonly VirtualNode[]): string | undefined {
     for (const [peer, name] of this.#declared) {
@@ -180,7 +182,7 @@ export class Commands {
     return undefined
   }
 
-  /** Records a command that the caller gives to a node. @returns the function to call with the answer */
+  /** Records a command that the caller gives to a node. @returns the callback for the response */
   ask(text: string, through: VirtualNode, broken: Command['broken']): (failure: KvErrorDetail | undefined) => void {
     const command = this.#ask(text, through, broken)
     return (failure) => {
@@ -202,7 +204,7 @@ export class Commands {
   }
 }
 
-/** Records the answer to a command. If the outcome is known, also tells `decided` whether the command succeeded. */
+/** Records the response to a command. If the outcome is known, also tells `decided` whether the command succeeded. */
 function settle(command: Command, failure: KvErrorDetail | undefined, decided?: (isDone: boolean) => void): void {
   if (failure?.code !== 'change_unknown') decided?.(failure === undefined)
   command.answer = failure === undefined ? DONE : describeKvError(failure)

@@ -37,7 +37,7 @@ interface DamageContext {
 type DamageAction = Extract<Action, { readonly do: 'damage' }>
 
 const COLD_PREFIX = 'cold-'
-/** A step tries so many records before it gives up. */
+/** Maximum number of records that one step tries to damage. */
 const TRIES_MAX = 6
 /** How long a healed cluster may take to find and repair all damage, in virtual ms. */
 const REPAIR_MS = 60_000
@@ -49,7 +49,7 @@ const LOG_DROP_US = 3_000_000
 interface Copy {
   readonly node: VirtualNode
   readonly disk: SegmentDisk
-  /** The records of its whole replicas, as they were written. */
+  /** The records of the node's complete replicas, as they were written. */
   readonly records: ReadonlyMap<string, DiskEntry>
   readonly appliedIndexes: ReadonlyMap<number, number>
 }
@@ -64,14 +64,17 @@ const needsWholeLogs = ({ steps }: Scenario): boolean =>
   steps.some(({ action }) => action.do === 'damage' && (isForgery(action.kind) || action.kind === 'no-majority'))
 
 /**
- * A new replica can get a destroyed value from a log, or from a snapshot under way, after others have replaced it by a
- * hole of size 0. Their byte counts then differ (`src/node/repair/DESIGN.md`, "What it cannot do").
+ * A new replica can get a destroyed value from a log, or from a snapshot in progress, after others have replaced it by
+ * a hole of size 0. Their byte counts then differ (`src/node/repair/DESIGN.md`, "Limitations").
  */
 const maySizesDiffer = (scenario: Scenario): boolean =>
   hasOneVoter(scenario) ||
   (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-copy'))
 
-/** The only voter also makes such a hole, to replay the overwrite of a record that no member has any more. */
+/**
+ * Whether a group may have a single voter. Such a voter also creates a hole of size 0, to replay the overwrite of a
+ * record that no member has any more.
+ */
 const hasOneVoter = ({ replicas, steps }: Scenario): boolean =>
   replicas === 2 || steps.some(({ action }) => action.do === 'edit' && action.replicas === 2)
 
@@ -84,7 +87,7 @@ function withoutSize(key: Uint8Array, value: Uint8Array): Uint8Array {
   return encodeReplicaState(meta.partition, { ...state, slice: { ...state.slice, sizeBytes: 0 } })
 }
 
-/** The same on both sides of a bucket. */
+/** A record's id, which is the same on the front and back side of its bucket. */
 const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
 /** The key as clients know it, if it is in database 0. */
 const keyOf = (storageKey: Uint8Array): string => idOf(parseDataKey(storageKey).key)
@@ -98,22 +101,25 @@ export class Damage {
   readonly #context: DamageContext
   /** The cold keys that were written exactly once. */
   readonly #cold = new Set<string>()
-  /** The records of which every copy was damaged, by `keyOf`. */
+  /** The records that were damaged on every replica, by `keyOf`. */
   readonly #destroyed = new Map<string, Uint8Array>()
   /** With `hasOneVoter`: the damaged records that clients may overwrite, by `keyOf`. */
   readonly #replayed = new Map<string, Uint8Array>()
-  /** Keys that are different on every node. */
+  /** Keys that have a different value on every node. */
   readonly #disputed = new Set<string>()
-  /** Keys of which any copy was ever harmed, and whether they must get no further harm. */
+  /** The keys that were damaged on any replica, and whether further damage to each is forbidden. */
   readonly #harmed = new Map<string, boolean>()
-  /** Nodes that have had a forgery which the others outvote. */
+  /** Nodes that have had a forged value, on which the majority disagrees with them. */
   readonly #outvoted = new Set<string>()
-  /** Nodes with damage to a value that clients may overwrite everywhere else, before an entry needs it here. */
+  /**
+   * Nodes that may need a resync: clients may overwrite their damaged value on all other nodes before a log entry needs
+   * it here.
+   */
   readonly #mayNeedRefill = new Set<string>()
   readonly #isUsed: boolean
-  /** When the last snapshot so far is judged. */
+  /** The time at which the check of the latest snapshot installation is due, in µs. */
   #judgedUntilUs = 0
-  /** When each copy last began to install a snapshot. */
+  /** When each replica last began to install a snapshot. */
   readonly #installedAtUs = new Map<string, number>()
 
   constructor(context: DamageContext) {
@@ -129,7 +135,8 @@ export class Damage {
     }
     if (!this.#isUsed) return
     const hidesSizes = maySizesDiffer(context.scenario)
-    // A hole stands for its value, so that the other invariants need not know about losses.
+    // A hole (the marker of a lost value) counts as the original value, so that the other invariants need not know
+    // about losses.
     const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array => {
       if (!isDataKey(key)) return hidesSizes ? withoutSize(key, value) : value
       if (!isHole(value)) return value
@@ -172,7 +179,7 @@ export class Damage {
     this.#context.clients.send(node, request, over)
   }
 
-  /** Does nothing if the node has no record that can take this damage within the rules. */
+  /** Executes a `damage` step. Does nothing if the node has no record that can take this damage within the rules. */
   carryOut({ kind, key }: DamageAction, node: VirtualNode, random: Prng, note: (text: string) => void): void {
     const copies = [...this.#context.world.nodes.values()].flatMap(copyOf)
     const own = copies.find((copy) => copy.node === node)
@@ -204,7 +211,7 @@ export class Damage {
     const keepersOf = (victim: DiskEntry): Copy[] => copies.filter((copy) => copy !== own && this.#keeps(copy, victim))
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
-      // Without a head or a checksum, the last good copy is of use only if its node is not behind the logs.
+      // Without a head or a checksum, the last good replica is of use only if its node is not behind the logs.
       const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
       if (!isForged) return this.#harmed.get(key) !== true && keepersOf(victim).length >= keepersMin
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
@@ -228,8 +235,8 @@ export class Damage {
   }
 
   /**
-   * Whether a copy has this value or a later one, and is not on its way out. The cluster verifies the copies that stay
-   * once a removal is due, so it cannot know of damage that comes after that.
+   * Whether a replica has this value or a later one, and is not being removed. The cluster verifies the remaining
+   * replicas once a removal is due, so it cannot know of damage that comes after that.
    */
   #keeps({ node, disk, records }: Copy, record: DiskEntry): boolean {
     const own = records.get(nameOf(record.key))
@@ -261,7 +268,7 @@ export class Damage {
     return isDone
   }
 
-  /** Harms a record, and no other, in all these copies that have it, or in none. */
+  /** Corrupts exactly this record, either on all of these replicas that have it or on none. */
   #harmEach(
     copies: readonly Copy[],
     record: DiskEntry,
@@ -283,14 +290,14 @@ export class Damage {
 
   /**
    * A node begins to install a snapshot. If no replica ever moves, it must have been outvoted, be behind the logs, or
-   * have had damage that a repair by value may not mend.
+   * have had damage that a repair by value may not fix.
    */
   installing(name: string, partition: number): void {
     const { scenario, observer, world } = this.#context
     if (!this.#isUsed || partition === SYSTEM_PARTITION) return
     this.totals.add('damage: snapshots installed')
     if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedRefill.has(name)) return
-    // A master repeats a snapshot whose answer was lost in a crash (seed 10050).
+    // A master resends a snapshot whose response was lost in a crash (seed 10050).
     const copy = `${name} ${partition}`
     const isRepeated = world.events.nowUs < (this.#installedAtUs.get(copy) ?? -Infinity) + LOG_DROP_US
     this.#installedAtUs.set(copy, world.events.nowUs)
@@ -326,7 +333,7 @@ export class Damage {
     })
     if (!isRepaired) return
     await this.#settles(() => falseTolerance(present(), unhealable), POLL_MS, 'status')
-    // A wrong verdict gets the time to overwrite something.
+    // Wait, so that a wrong scrub verdict has time to overwrite data and be detected.
     if (this.#disputed.size > 0) await world.run(LOG_DROP_US / 1000)
     for (const key of this.#disputed) {
       if (!present().some((node) => hasBad(node, key)))
@@ -341,7 +348,7 @@ export class Damage {
     await world.run(Math.max(0, this.#judgedUntilUs - world.events.nowUs) / 1000)
   }
 
-  /** Repeats a request until it succeeds, or a get is told that the value is lost. The history checks the rest. */
+  /** Retries a request until it succeeds, or a get is told that the value is lost. The history checks the rest. */
   async #insist(through: () => VirtualNode | undefined, kind: Request['kind'], key: string): Promise<void> {
     let problem: string | undefined = `${kind} ${key} was not answered`
     let attempt = 0
@@ -384,8 +391,8 @@ function copyOf(node: VirtualNode): Copy[] {
 }
 
 /**
- * Harms a record, and takes that back unless all that it hits is allowed: values of whole replicas for which
- * `isAllowed` is true, and unless `sparesLogs`, log entries that the stored state contains.
+ * Corrupts a record, and undoes that if it affects a record that is not allowed. Allowed are the values of complete
+ * replicas for which `isAllowed` is true and, unless `sparesLogs`, log entries that the stored state contains.
  */
 function tryHarm(
   { disk, records, appliedIndexes }: Copy,
@@ -436,7 +443,10 @@ function openDamage(nodes: readonly VirtualNode[]): string | undefined {
   return undefined
 }
 
-/** Finds a node that says that another may fail, although no two copies of one of these keys are good. */
+/**
+ * Finds a node that reports that a node failure is tolerated, although one of these keys has fewer than two good
+ * replicas.
+ */
 function falseTolerance(nodes: readonly VirtualNode[], keys: readonly string[]): string | undefined {
   const key = keys.find((each) => nodes.filter((node) => hasBad(node, each)).length >= 2)
   const node = nodes.find(({ driver }) => (driver?.status().failureTolerance ?? 0) > 0)

@@ -17,13 +17,16 @@ type Deploy = Extract<Action, { readonly do: 'deploy' }>
 /** A procedure that yields what it is waiting for, and is resumed after `POLL_US`. */
 type Procedure = Generator<string, void>
 
-/** Much shorter than any platform's probe interval, so that a readiness that is only slightly early is caught. */
+/**
+ * The polling interval, in µs. Much shorter than any platform's probe interval, to catch a node that reports readiness
+ * only slightly early.
+ */
 const POLL_US = 10_000
 /** How often the costly conditions are checked, in polls. */
 const COSTLY_EVERY_POLLS = 25
 /** Time limit for replacing one node once the faults have ended, in virtual ms. */
 const REPLACEMENT_MS_MAX = 120_000
-/** Without other failures, two old nodes are missed within this many virtual ms of each other. */
+/** Without other failures, two old nodes are detected as absent within this many virtual ms of each other. */
 const STEP_MS_MAX = 60_000
 /** While a new node waits, a member that has been absent for this many virtual ms is marked as replaced. */
 const MARKED_WITHIN_MS = 2000
@@ -38,7 +41,7 @@ function* waitLonger(what: string): Procedure {
 }
 
 /**
- * Plays a platform that replaces every node by one with a new name and an empty disk, and checks the invariants
+ * Simulates a platform that replaces every node by one with a new name and an empty disk, and checks the invariants
  * `deploy` and `deploy-ends`. A deploy continues after the healing.
  */
 export class RollingDeployRunner {
@@ -53,7 +56,7 @@ export class RollingDeployRunner {
    */
   #mayStay: readonly string[] = []
   #startedCount = 0
-  /** Undefined while no deploy runs. */
+  /** A description of what the deploy is waiting for. Undefined while no deploy runs. */
   #waitsFor: string | undefined
   /** Whether any node has been considered dead that the deploy did not stop. */
   #hadOtherFailure = false
@@ -113,7 +116,7 @@ export class RollingDeployRunner {
     for (let generation = 0; generation < action.generations; generation++) {
       for (const old of random.shuffle(this.#machines)) {
         if (action.order === 'start-first') yield* this.#startSuccessor(old, note)
-        // After another failure, readiness promises less, so an operator would check the cluster first.
+        // After another failure, readiness guarantees less, so an operator would check the cluster first.
         while (!this.#mayStop(old)) {
           this.#hadOtherFailure ||= this.#hasOtherFailure()
           if (this.#machines.length < SAFE_COUNT) return

@@ -10,16 +10,19 @@ export interface FoundingWatchContext {
   /** How many nodes must agree. */
   readonly expected: number
   violate(invariant: 'one-cluster' | 'founding-agreed', text: string, node: string): void
-  /** `node` is the proposer. */
+  /** Reports a bootstrap event. `node` is the proposer. */
   occurred(event: 'promised' | 'founded', node: string): void
 }
 
-/** Checks on the disks how nodes that start alike found their cluster (`src/core/cluster-map/FOUNDING.md`). */
+/**
+ * Checks, from their disk writes, how identically configured nodes bootstrap their cluster
+ * (`src/core/cluster-map/BOOTSTRAP.md`).
+ */
 export class FoundingWatch {
   readonly #context: FoundingWatchContext
   /** The last durable record of each identity, also of those whose disks are lost. */
   readonly #records = new Map<PeerId, FoundingRecord>()
-  /** Who first stored a map of each cluster. */
+  /** For each cluster, the peer that first stored its map. */
   readonly #founders = new Map<ClusterId, PeerId>()
 
   constructor(context: FoundingWatchContext) {

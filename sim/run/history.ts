@@ -21,7 +21,7 @@ interface Entry {
   returnedUs: number | undefined
   answer: string
   value: string | undefined
-  /** The revision of the key, or of its partition if the key was missing. Undefined if the answer had no revision. */
+  /** The revision of the key, or of its partition if the key was missing. Undefined if the response had no revision. */
   revision: number | undefined
   /** For a local read: the maximum age of the value, as reported by the node; otherwise 0. */
   ageMsMax: number
@@ -46,7 +46,7 @@ const unseen = (known: readonly Entry[], writes: readonly Entry[]): Entry | unde
       !writes.some(({ request, returnedUs = Infinity }) => request.kind === 'delete' && returnedUs > set.calledUs)
   )
 
-/** All requests of clients, with their answers. */
+/** All requests of clients, with their responses. */
 export class History {
   readonly #entries: Entry[] = []
   #acknowledgedCount = 0
@@ -89,14 +89,15 @@ export class History {
     return true
   }
 
-  /** The process that received the request has ended without an answer. */
+  /** The process that received the request has ended without responding. */
   lost(number: number): void {
     ;(this.#entries[number] as Entry).answer = 'lost'
   }
 
   /**
-   * The operations on each key, for the linearizability checker. Unanswered reads are left out, and so are operations
-   * that certainly had no effect: they prove nothing. Local reads are left out, because they need not be linearizable.
+   * The operations on each key, for the linearizability checker. Reads without a response are left out, and so are
+   * operations that certainly had no effect: they prove nothing. Local reads are left out, because they need not be
+   * linearizable.
    */
   byKey(): Map<string, Array<RegisterOperation & { readonly number: number }>> {
     const histories = new Map<string, Array<RegisterOperation & { readonly number: number }>>()
@@ -119,7 +120,7 @@ export class History {
 
   /**
    * Checks that the revision of a key never falls, even if its partition is split or merged, and that every set raises
-   * it. An operation is compared with the operations that were answered before it was sent. Returns the first pair that
+   * it. An operation is compared with the operations that returned before it was sent. Returns the first pair that
    * breaks the rule, or undefined if there is none.
    */
   revisionProblem(): string | undefined {

@@ -43,7 +43,7 @@ interface Loss {
 
 export const addressesOf = (world: World): Multiaddr[] => [...world.nodes.values()].map((node) => node.address)
 
-/** Carries out the network faults of a scenario. */
+/** Executes the network faults of a scenario. */
 export class NetworkFaults {
   readonly #world: World
   readonly #lasting: LastingFaults

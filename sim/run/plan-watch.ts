@@ -4,8 +4,8 @@ import type { World } from '../world/world.js'
 /** Virtual ms between two requests for the status of the plan (a change to the number of partitions). */
 const ASK_EVERY_MS = 1000
 /**
- * How long a plan may go without progress before it must report what it is waiting for, in virtual ms. Copying a
- * replica takes less time than this in the simulator.
+ * How long a plan may go without progress before it must report what it is waiting for, in virtual ms. A snapshot
+ * transfer takes less time than this in the simulator.
  */
 const EXPLAINED_AFTER_MS = 10_000
 
@@ -21,13 +21,13 @@ export class PlanWatch {
   #sinceMs = 0
   #problem: string | undefined
 
-  /** @param through returns the name of the node to ask, or undefined if there is none */
+  /** @param through returns the name of the node to query, or undefined if there is none */
   constructor(world: World, through: () => string | undefined) {
     this.#world = world
     this.#through = through
   }
 
-  /** The first problem that was found, or undefined if there has been none. */
+  /** The first violation that was found, or undefined if there has been none. */
   get problem(): string | undefined {
     return this.#problem
   }

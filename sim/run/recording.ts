@@ -8,16 +8,16 @@ export interface RecordedOperation {
   readonly key: string
   /**
    * The value that was set, or that a get returned. Undefined for a delete, a missing key, or a get without a
-   * successful answer.
+   * successful response.
    */
   readonly value: string | undefined
   readonly through: string
   readonly calledUs: number
-  /** Undefined if the operation was never answered, or was answered with an error. */
+  /** Undefined if the operation got no response, or an error. */
   readonly returnedUs: number | undefined
   /**
-   * `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (not answered yet) or `lost` (the node's
-   * process ended).
+   * `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (in flight) or `lost` (the node's process
+   * ended).
    */
   readonly answer: string
 }
@@ -39,7 +39,7 @@ export interface RecordedFault {
   /** The step of the scenario that caused the fault or its end. */
   readonly step: number
   readonly text: string
-  /** The nodes that it affects. An empty list means all nodes. */
+  /** The nodes that the fault affects. An empty list means all nodes. */
   readonly nodes: readonly string[]
 }
 

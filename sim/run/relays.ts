@@ -19,8 +19,8 @@ export const spareRelays = (world: World, nodes: readonly VirtualNode[]): number
   )
 
 /**
- * Finds two nodes that are not connected, that are relayed although a direct way is open, or about which a node reports
- * something else than is true.
+ * Finds two nodes that are disconnected, that are relayed although they could connect directly, or whose route a node
+ * reports incorrectly.
  */
 export function routeProblem(world: World, nodes: readonly VirtualNode[]): string | undefined {
   const reports = nodes.map(({ name, driver }) => ({ name, members: driver?.members() ?? [] }))
@@ -39,7 +39,7 @@ export function routeProblem(world: World, nodes: readonly VirtualNode[]): strin
   return undefined
 }
 
-/** A node that relays, if some node says that any one node may fail. */
+/** Returns a relay node, provided that some node reports that any single node failure is tolerated. */
 export function dispensableRelay(nodes: readonly VirtualNode[]): VirtualNode | undefined {
   if (!nodes.some(({ driver }) => (driver?.status().failureTolerance ?? 0) > 0)) return undefined
   return nodes.find(({ peer }) => pairsOf(nodes).some(([one, other]) => one.transport?.relayOf(other.peer) === peer))

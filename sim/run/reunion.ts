@@ -25,7 +25,7 @@ export interface ReunionContext {
  * `CALM_MS`. This needs a check of its own, because clients would not notice such a failure. Earlier faults can still
  * make one node suspect another (through an old probe, or a broken connection that is noticed seconds later). A
  * suspicion does not fail the check, but the period of `CALM_MS` starts again.
- * @returns a description of the problem, or undefined if there is none
+ * @returns a description of the violation, or undefined if there is none
  */
 export async function findReunionProblem(context: ReunionContext): Promise<string | undefined> {
   const { world } = context

@@ -46,9 +46,9 @@ export interface RunResult {
   readonly virtualUs: number
   readonly operations: number
   readonly acknowledged: number
-  /** How many of the scenario's steps were carried out, for each kind of action. */
+  /** How many of the scenario's steps were executed, for each kind of action. */
   readonly faults: ReadonlyMap<string, number>
-  /** What the store's clients and the real logs did, and how often. Empty if the scenario has neither. */
+  /** Event counters of the store's clients and the real logs. Empty if the scenario has neither. */
   readonly totals: Readonly<Record<string, number>>
   readonly history: History
   readonly linearizations: Linearizations
@@ -460,8 +460,8 @@ class Run {
   }
 
   /**
-   * A process has ended, and its open requests are never answered. If it exited on its own, that is a violation, unless
-   * a disk fault could have caused the exit or the scenario expects the exit.
+   * A process has ended, and its in-flight requests get no response. If it exited on its own, that is a violation,
+   * unless a disk fault could have caused the exit or the scenario expects the exit.
    */
   #ended(node: VirtualNode): void {
     this.#clients.nodeEnded(node)

@@ -6,7 +6,7 @@ import { SimulatedDriver } from '../world/virtual-node.js'
 import type { VirtualNode, World } from '../world/world.js'
 
 /**
- * What is needed to compute a cluster's fault tolerance. The observer knows the voters of each group from the nodes'
+ * The inputs for computing a cluster's fault tolerance. The observer knows the voters of each group from the nodes'
  * disks.
  */
 export interface SafetyContext {
@@ -93,7 +93,10 @@ export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode):
 /** Maximum number of voters of the system partition. */
 const SYSTEM_VOTERS_MAX = 5
 
-/** Three are enough if only they can survive the loss of any zone, and no partition has more. */
+/**
+ * The number of voters that the system partition needs at most. Three suffice if only three can survive the loss of any
+ * zone, and no partition has more.
+ */
 function systemVotersMax({ partitions }: MapReport, able: readonly VirtualNode[]): number {
   const zones = able.map(({ name, zones: { zone } }) => zone ?? `of ${name}`)
   const seats = (perZone: number): number =>
@@ -104,10 +107,10 @@ function systemVotersMax({ partitions }: MapReport, able: readonly VirtualNode[]
 }
 
 /**
- * Finds a group that tolerates fewer node failures, or has fewer copies, than would be possible with the members that
+ * Finds a group that tolerates fewer node failures, or has fewer replicas, than would be possible with the members that
  * are present.
- * @param replicas the number of copies of each partition, or 0 if the configuration file assigns the copies to specific
- * nodes, so that no other node can hold one
+ * @param replicas the number of replicas of each partition, or 0 if the configuration file assigns the replicas to
+ * specific nodes, so that no other node can hold one
  * @returns the group and its weakness, as readable text, or undefined if there is no such group
  */
 export function weakness(

@@ -2,7 +2,7 @@ import type { Prng } from '../../src/base/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 
 /**
- * What is needed to resolve a selector: a string such as `any running` by which a step of a simulated scenario picks a
+ * The context for resolving a selector: a string such as `any running` by which a step of a simulated scenario picks a
  * node.
  */
 export interface SelectionContext {

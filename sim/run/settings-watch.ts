@@ -12,7 +12,8 @@ const SETTINGS: readonly Setting[] = ['partitions', 'placement']
  */
 const QUIET_MS = 15_000
 /**
- * The deadline for all edits to be answered and all plans to end, in ms of virtual time after all faults are healed.
+ * The deadline for all edits to have an outcome and all plans to end, in ms of virtual time after all faults are
+ * healed.
  */
 const LIMIT_MS = 300_000
 const CHECK_EVERY_MS = 200
@@ -28,7 +29,7 @@ interface Request {
   readonly before: string | undefined
   readonly node: string
   readonly beginUs: number
-  /** When the request was answered; Infinity as long as its outcome is unknown. */
+  /** When the request got its response; Infinity as long as its outcome is unknown. */
   endUs: number
   isRefused: boolean
   /** Whether the node has logged that this edit has to wait. */
@@ -42,18 +43,18 @@ interface Request {
 type Standing = 'new' | 'repeated' | 'open'
 
 /**
- * Checks that the cluster follows the newest request for each setting (`src/core/cluster-map/SETTINGS.md`,
- * "Files and commands"). It only knows what operators know: what they did and when, the answers to their commands, and
- * when a node logged the outcome of an edit. Requests that overlap in time may take effect in any order.
+ * Checks that the cluster follows the newest request for each setting (`src/core/cluster-map/SETTINGS.md`, "Files and
+ * commands"). It only knows what operators know: what they did and when, the responses to their commands, and when a
+ * node logged the outcome of an edit. Requests that overlap in time may take effect in any order.
  */
 export class SettingsWatch {
   readonly #world: World
   readonly #requests: Request[] = []
-  /** When each request to cancel a plan was answered. Refused requests are removed. */
+  /** When each request to cancel a plan got its response. Rejected requests are removed. */
   readonly #cancellations = new Set<{ endUs: number }>()
   /** The epochs of the plans that the coordinator has cancelled by itself. */
   readonly #givenUp = new Set<number>()
-  /** Nodes that were asked to leave. They may be gone before their edits are answered or carried out. */
+  /** Nodes whose removal was requested. They may be gone before their edits are decided or executed. */
   readonly #leaving = new Set<string>()
 
   /** @param world a world in which no node's configuration file has been edited yet */
@@ -75,7 +76,7 @@ export class SettingsWatch {
     }
   }
 
-  /** Whether an edit of this node's file has not been answered yet. */
+  /** Whether an edit of this node's file has no logged outcome yet. */
   isUnanswered(node: string): boolean {
     return this.#requests.some(
       (request) => request.node === node && request.before !== undefined && request.endUs === Infinity
@@ -90,7 +91,7 @@ export class SettingsWatch {
     }
   }
 
-  /** A node has written a line to its log. A line with a setting and an outcome answers the node's edit. */
+  /** A node has written a line to its log. A line with a setting and an outcome completes the node's edit. */
   logged(node: string, fields: LogFields | undefined): void {
     if (fields?.['outcome'] === undefined) return
     const request = this.#requests.findLast(
@@ -102,7 +103,7 @@ export class SettingsWatch {
 
   /**
    * An operator runs `gokeydb scale`.
-   * @returns a function to call once the command is known to be done or known to be refused
+   * @returns a function to call once the command is known to be done or known to be rejected
    */
   scaled(partitions: number, through: string): (isDone: boolean) => void {
     const request = this.#add('partitions', String(partitions), undefined, through)
@@ -167,14 +168,14 @@ export class SettingsWatch {
 
   #problemOf(setting: Setting, map: MapReport): string | undefined {
     const all = this.#requests.filter((request) => request.setting === setting)
-    // A command whose answer is lost is sent again. If another one has begun a plan since, the repetition is refused.
+    // A command whose response is lost is retried. If another command has begun a plan since, the retry is rejected.
     const mayBeDone = (request: Request): boolean =>
       !request.isRefused || all.some(({ beginUs }) => request.beginUs < beginUs && beginUs < request.endUs)
     const requests = all.filter(mayBeDone)
     const standings = new Map<Request, Standing>()
     for (const request of requests) standings.set(request, standingOf(request, requests, standings))
     // A leaving node may be gone before it can retry its postponed edit. An earlier postponed edit that it has replaced
-    // is not carried out either.
+    // is not executed either.
     const mayBeAbandoned = (request: Request): boolean =>
       request.before !== undefined && this.#leaving.has(request.node)
     const mayBeReplaced = (request: Request): boolean =>

@@ -8,7 +8,7 @@ import type { LastingFaults } from './lasting-faults.js'
 
 /** Number of real frames that are kept for each channel. */
 const RECORDED_MAX = 32
-/** The longest pause between two actions of a stranger (a peer from outside the cluster), in µs of virtual time. */
+/** The longest pause between two actions of a non-member peer, in µs of virtual time. */
 const GAP_US_MAX = 40_000
 /** Maximum size of a frame of random bytes. */
 const RANDOM_BYTES_MAX = 512
@@ -16,15 +16,15 @@ const RANDOM_BYTES_MAX = 512
 const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv']
 
 /**
- * What a stranger does. A `mute` one only connects. An `outsider` sends frames, but never a handshake. An `impostor`
- * sends a handshake with the cluster's id. It does not replay client requests: a cluster without a secret takes it for
- * a new node, and would execute the replayed requests again, as valid writes.
+ * The behaviour of a non-member peer. A `mute` one only connects. An `outsider` sends frames, but never a handshake. An
+ * `impostor` sends a handshake with the cluster's id. It does not replay client requests: a cluster without a secret
+ * takes it for a new node, and would execute the replayed requests again, as valid writes.
  */
 type Role = 'mute' | 'outsider' | 'impostor'
 
-/** The roles are given out in this order, so that even a few strangers cover every role. */
+/** The roles are assigned in this order, so that even a few peers cover every role. */
 const ROLES: readonly Role[] = ['impostor', 'outsider', 'impostor', 'mute']
-/** The channels whose real frames a stranger replays. It sends random bytes on all channels. */
+/** The channels whose real frames a non-member peer replays. It sends random bytes on all channels. */
 const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {
   mute: [],
   outsider: CHANNELS.filter((channel) => channel !== 'cluster'),
@@ -38,7 +38,10 @@ const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {
 export class Strangers {
   readonly #world: World
   readonly #lasting: LastingFaults
-  /** The most recent frames that nodes have sent on each channel. Recording starts when the first stranger arrives. */
+  /**
+   * The most recent frames that nodes have sent on each channel. Recording starts when the first non-member peer
+   * arrives.
+   */
   readonly #recorded = new Map<ChannelName, Uint8Array[]>()
   #count = 0
 

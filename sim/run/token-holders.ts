@@ -19,14 +19,14 @@ export interface HoldersContext {
 }
 
 /**
- * Clients that use tokens, and go on trying after the revocation, at every node that lets them in. A node lets a token
- * in while its own map has it, as the gate of a real node does.
+ * Clients that use tokens, and keep trying after the revocation at every node that accepts them. As in production, a
+ * node accepts a token while its own map has it.
  */
 export class TokenHolders {
   readonly totals = new Totals()
   readonly #context: HoldersContext
   readonly #random: Prng
-  /** The hashes of the tokens whose revocation was answered "done". */
+  /** The hashes of the tokens whose revocation was acknowledged with "done". */
   readonly #revoked = new Set<string>()
   #hasTriedLate = false
   #isOver = false

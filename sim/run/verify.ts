@@ -81,7 +81,7 @@ const RECONNECT_MS = 15_000
 const hasCheapLoad = ({ store }: Scenario): boolean =>
   store?.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues') === true
 
-/** These runs leave out the final checks that only wait. Those would cost more than all else. */
+/** Whether the run skips the final checks that only wait, because they would dominate its cost. */
 export const isBrief = (scenario: Scenario): boolean =>
   hasDamage(scenario) || hasCheapLoad(scenario) || scenario.steps.some(({ action }) => action.do === 'pubsub')
 
@@ -182,7 +182,10 @@ async function checkRelays(context: VerifyContext): Promise<void> {
     without('routes', `${routeProblem(world, left)}`)
 }
 
-/** Checks the placement, and what the nodes say about zones. Then kills a zone that may fail, and works without it. */
+/**
+ * Checks the placement, and what the nodes say about zones. Then kills a zone whose loss is reported as tolerable, and
+ * checks that the cluster still works.
+ */
 async function checkZones(context: VerifyContext): Promise<void> {
   const { world, scenario, lost, violate } = context
   const nodes = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
@@ -209,8 +212,9 @@ async function checkZones(context: VerifyContext): Promise<void> {
 }
 
 /**
- * A clear whose outcome is unknown may take effect after its client has given up, and delete the keys of `checkWrites`.
- * The history gets a delete for each such key. Whether the clear was allowed is checked with the store's other answers.
+ * A clear whose outcome is unknown may take effect after its client has timed out, and delete the keys of
+ * `checkWrites`. The history gets a delete for each such key. Whether the clear was allowed is checked with the store's
+ * other responses.
  */
 function addLateClears({ store, clients: { history } }: VerifyContext, sinceUs: number): void {
   for (const key of history.keys()) {
@@ -234,7 +238,7 @@ const clocksAreWild = ({ clocks, steps }: Scenario): boolean =>
 
 /**
  * Whether the scenario replays replication frames. If so, the ages that nodes report for local reads are not checked. A
- * frame that was meant for one process may be replayed to the same node's next process, which mistakes it for an answer
+ * frame that was meant for one process may be replayed to the same node's next process, which mistakes it for a reply
  * to its own message (seed 800115). Real connections never deliver a frame to a later process. Scenarios replay such
  * frames only to test the logs.
  */
@@ -365,8 +369,8 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
 }
 
 /**
- * Asks a node for the plan status, at a time when no plan is running. Returns the answer if it is wrong: an error, or a
- * report of a running plan. Returns undefined if the node reports no running plan, or has stopped or left in the
+ * Queries a node for the plan status, at a time when no plan is running. Returns the response if it is wrong: an error,
+ * or a report of a running plan. Returns undefined if the node reports no running plan, or has stopped or left in the
  * meantime.
  */
 async function planReportedBy(world: World, node: VirtualNode): Promise<string | undefined> {
@@ -390,8 +394,8 @@ async function planReportedBy(world: World, node: VirtualNode): Promise<string |
 
 /**
  * Checks that the remaining nodes have, on their own, restored as much fault tolerance as their number allows. Also
- * checks that every operator command was answered, and that each command answered with "done" took effect: for example,
- * that a removed member has left.
+ * checks that every operator command got a response, and that each command that returned "done" took effect: for
+ * example, that a removed member has left.
  */
 async function checkFaultTolerance({
   world,
@@ -453,7 +457,7 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
       action.do === 'scale' || action.do === 'edit' ? (action.partitions ?? 0) : 0
     )
   )
-  // Clients of blocks and collections have just finished theirs through all nodes, so one node is enough.
+  // The clients of blocks and collections have just written through all nodes, so one node is enough.
   for (const node of world.running().slice(0, hasCheapLoad(scenario) ? 1 : undefined)) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)
@@ -494,13 +498,13 @@ const isDone = (answer: KvAnswer | undefined | 'open'): boolean => typeof answer
 
 /**
  * Reads every key that was ever used. With these reads, the linearizability checker notices a lost acknowledged write,
- * and a write that took effect although it was answered with "nothing was changed".
+ * and a write that took effect although its response said "nothing was changed".
  */
 async function checkReads({ world, clients, violate }: VerifyContext): Promise<void> {
   for (const [i, key] of [...clients.history.keys()].entries()) {
     for (let attempt = 0; ; attempt++) {
       const running = world.running()
-      // A node may still be stopping, so the next attempt asks another node.
+      // A node may still be stopping, so the next attempt uses another node.
       const node = running[(i + attempt) % running.length]
       let answer: KvAnswer | undefined | 'open' = 'open'
       if (node === undefined) answer = undefined

@@ -9,19 +9,21 @@ import type { LastingFaults } from './lasting-faults.js'
 
 type Visits = Extract<Action, { readonly do: 'without-copies' }>
 
-/** What the names of members without copies begin with, and so their peer ids too. */
+/** The prefix of the names of members without replicas, and so of their peer ids. */
 const NAME = 'app'
 const PEER_START = peerOf(NAME).slice(0, peerOf(NAME).indexOf(NAME) + NAME.length)
-/** How far their wall clocks are off, in ms. */
+/** The possible wall clock errors of members without replicas, in ms. */
 const WALL_ERRORS_MS = [0, 0, 5000, -3_600_000, 30 * 86_400_000]
-/** The longest pause or cut, in µs. With a short `replace-after`, that is enough to be forgotten. */
+/**
+ * The longest pause or cut, in µs. With a short `replace-after`, that is enough for the cluster to forget the member.
+ */
 const AWAY_US_MAX = 2_500_000
-/** How long a healed cluster may take to serve them again, and to forget them, in virtual ms. */
+/** How long a healed cluster may take to serve members without replicas again, and to forget them, in virtual ms. */
 const SETTLE_MS = 200_000
 
 /**
- * Carries out the step `without-copies`: such members start, take clients' requests, pause, are cut off, and end with
- * or without a word. Checks the invariants `no-copies` and `forgotten`.
+ * Executes the step `without-copies`: members without replicas start, take clients' requests, pause, are isolated, and
+ * end with or without notifying the cluster. Checks the invariants `no-copies` and `forgotten`.
  */
 export class WithoutCopies {
   readonly totals = new Totals()
@@ -36,7 +38,7 @@ export class WithoutCopies {
     this.#violate = violate
   }
 
-  /** Until the faults end, each of `count` machines runs one such member after another. */
+  /** Until the faults end, each of `count` machines runs one member without replicas after another. */
   begin({ count, lifeUs }: Visits, random: Prng): void {
     const { events } = this.#world
     let isOver = false
@@ -60,7 +62,7 @@ export class WithoutCopies {
     for (let i = 0; i < count; i++) live()
   }
 
-  /** If only the answers are lost, writes are applied, and sent again later. */
+  /** Isolates a member. If only the responses are lost, its writes are applied and later retried. */
   #cut({ address }: VirtualNode, forUs: number, isBothWays: boolean): void {
     const { network, nodes } = this.#world
     for (const other of [...nodes.values()].map((node) => node.address)) {
@@ -83,7 +85,7 @@ export class WithoutCopies {
     end()
   }
 
-  /** No member sees the node's connections close. */
+  /** Disconnects a node silently: no member sees its connections close. */
   #unplug({ address }: VirtualNode): void {
     for (const other of this.#world.nodes.values()) this.#world.network.forgetFlows(address, other.address)
   }
@@ -98,7 +100,10 @@ export class WithoutCopies {
     }
   }
 
-  /** After healing: those that still run must work by themselves, whatever they have missed. Then they vanish too. */
+  /**
+   * After healing, checks that the remaining members without replicas recover on their own, whatever they have missed.
+   * Then ends them.
+   */
   async settle(): Promise<void> {
     const world = this.#world
     const untilMs = world.nowMs + SETTLE_MS
@@ -111,7 +116,7 @@ export class WithoutCopies {
           await world.until(() => answers.length > count || node.driver === undefined, SETTLE_MS)
         await world.run(50)
       }
-      if (!world.withoutCopies.has(node)) continue // it was stopping
+      if (!world.withoutCopies.has(node)) continue // the node was stopping
       if (answers.at(-1)?.kind !== 'set')
         this.#violate(
           'liveness',
@@ -124,7 +129,10 @@ export class WithoutCopies {
     }
   }
 
-  /** To be called last. @param lost nodes that need not be up to date */
+  /**
+   * Checks that no node keeps state about ended members without replicas. To be called last. @param lost nodes that
+   * need not be up to date
+   */
   async checkForgotten(lost: ReadonlySet<string>): Promise<void> {
     const world = this.#world
     const left = (): string | undefined =>
@@ -137,7 +145,10 @@ export class WithoutCopies {
   }
 }
 
-/** What a node has of members without copies. Its logs do not count: they are bounded, and get compacted. */
+/**
+ * Lists the state that a node keeps about members without replicas. Logs do not count: they are bounded, and get
+ * compacted.
+ */
 function leftOn({ name, driver, disk }: VirtualNode): string[] {
   const keys = recordRanges().flatMap((range) =>
     [...disk.contents(range)].map(({ key }) => Buffer.from(key).toString('latin1'))

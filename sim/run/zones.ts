@@ -1,4 +1,4 @@
-/** The checks of zones. They count for themselves, and use nothing of `src/core/placement`. */
+/** Checks of zone-aware placement. They share no code with `src/core/placement`. */
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { overviewOf } from '../../src/overview/index.js'
 import type { MapReport } from '../../src/ports/index.js'
@@ -7,9 +7,9 @@ import type { VirtualNode } from '../world/world.js'
 import { groupsOf, hasWholeReplica, newestMap, toleranceOf } from './safety.js'
 import type { SafetyContext } from './safety.js'
 
-/** Less than the time between two steps of a move, in virtual µs. */
+/** The polling interval, in virtual µs. Shorter than the time between two steps of a replica move. */
 const WATCH_EVERY_US = 9000
-/** After one of these steps, only its node is a bad place for copies. Any other may affect all nodes. */
+/** The actions that make only their own node unsuitable for replicas. Any other action may affect all nodes. */
 const CONFINED: ReadonlySet<string> = new Set(['start', 'crash', 'lose', 'leave', 'rezone', 'scale', 'cancel-plan'])
 
 export const hasZones = ({ zones, steps }: Scenario): boolean =>
@@ -53,8 +53,8 @@ function votersAmong(
 }
 
 /**
- * Finds changes that make a spread worse without need. It judges only by *steady* nodes: those that have run since the
- * warm-up, and were never asked to leave. The coordinator has no reason to avoid them.
+ * Finds changes that needlessly worsen the spread of replicas over zones. Considers only *steady* nodes: those that
+ * have run since the warm-up, and whose removal was never requested. The coordinator has no reason to avoid them.
  */
 export class SpreadWatch {
   readonly #context: SafetyContext
@@ -104,7 +104,7 @@ export class SpreadWatch {
     })
   }
 
-  /** Undefined if one of them has changed its zone, or was replaced. */
+  /** The nodes with these names. Undefined if one has changed its zone, or was replaced. */
   #nodesOf(names: readonly string[]): VirtualNode[] | undefined {
     const nodes = names.flatMap((name) => this.#context.world.nodes.get(name) ?? [])
     return nodes.length === names.length && nodes.every((node) => this.#zones.get(node) === node.zones)
@@ -112,7 +112,7 @@ export class SpreadWatch {
       : undefined
   }
 
-  /** A new copy or vote must not go to one zone while a steady node is in an emptier one. */
+  /** A new replica or voter must not go to one zone while a steady node is in an emptier one. */
   #checkPlacements(map: MapReport, before: MapReport | undefined): void {
     for (const node of this.#steady.keys())
       if (!map.members.some(({ peer, leaving }) => peer === node.peer && !leaving)) this.#steady.delete(node)
@@ -120,7 +120,7 @@ export class SpreadWatch {
     const earlier = desiredIn(before)
     for (const [id, names] of desiredIn(map)) {
       const nodes = (id === SYSTEM_PARTITION || map.replicas !== undefined ? this.#nodesOf(names) : undefined) ?? []
-      // Copies are kept from members whose link to the master was reported as broken, which may have been its own
+      // No replica is placed on a member whose link to the master was reported as broken, even if the master was at
       // fault.
       const mayLead = (name: string): boolean => {
         const node = this.#context.world.nodes.get(name)
@@ -130,7 +130,7 @@ export class SpreadWatch {
       for (const node of nodes) {
         const isNew = earlier.get(id)?.includes(node.name) === false
         const better = isNew ? betterThan(node, nodes, [...this.#steady.keys()]) : undefined
-        // A move that is taken back returns to the voters that it began with.
+        // A move that is reverted returns to the voters that it began with.
         if (better !== undefined && this.#context.observer.votersOf(id, [better.name])[0]?.includes(node.peer) !== true)
           this.#violate(
             `${groupName(id)} was given ${node.name}, and so is on ${text(nodes)}, although ${text([better])} was free`
@@ -139,7 +139,10 @@ export class SpreadWatch {
     }
   }
 
-  /** Among steady nodes, a move between two placements without a majority in one zone has none on its way. */
+  /**
+   * Checks that a move among steady nodes never puts a majority in one zone, if neither its old nor its new placement
+   * does.
+   */
   #checkSteps(map: MapReport): void {
     const steady = [...this.#steady.keys()]
     for (const [id, names] of desiredIn(map)) {
@@ -185,7 +188,7 @@ export function spreadProblem(context: SafetyContext, nodes: readonly VirtualNod
     reports.get(node)?.flatMap(({ id, role }) => (role === 'master' ? id : [])) ?? []
   for (const id of map.replicas === undefined ? [SYSTEM_PARTITION] : groupsOf(nodes)) {
     const voters = votersAmong(context, id, nodes)
-    if (voters === undefined) continue // it keeps a lost voter for lack of others
+    if (voters === undefined) continue // the group keeps a lost voter: no replacement exists
     const copies = nodes.filter((node) =>
       reports.get(node)?.some((report) => report.id === id && report.role !== 'none')
     )
@@ -203,7 +206,7 @@ export function spreadProblem(context: SafetyContext, nodes: readonly VirtualNod
     if (choices.length === 0) continue
     if (master === undefined || !isPreferred(master))
       return `the master of ${groupName(id)} is ${master?.name}, although ${text(choices)} is in the preferred zone`
-    // Of two members, one has all votes.
+    // In a cluster of two members, one is the only voter.
     const idle =
       id === SYSTEM_PARTITION || nodes.length === 2
         ? undefined
@@ -214,7 +217,7 @@ export function spreadProblem(context: SafetyContext, nodes: readonly VirtualNod
   return undefined
 }
 
-/** What `gokeydb check` would say through a node. */
+/** The overview that `gokeydb check` would get from a node. */
 function checked({ driver }: VirtualNode): ReturnType<typeof overviewOf> | undefined {
   return (
     driver &&
@@ -229,7 +232,7 @@ function checked({ driver }: VirtualNode): ReturnType<typeof overviewOf> | undef
   )
 }
 
-/** The zones that have nodes, and may fail according to the first node. */
+/** The non-empty zones whose loss the first node reports as tolerable. */
 export const claimedZones = (nodes: readonly VirtualNode[]): string[] =>
   nodes
     .slice(0, 1)

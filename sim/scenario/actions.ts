@@ -7,8 +7,8 @@ export type Action =
   | Fault
   | AccessAction
   /**
-   * Operators revoke a member, unless the cluster cannot continue without it. A `stubborn` node ignores its refusals
-   * and goes on, as a stolen one would. `replacedUs` after the revocation, it is switched off, and an empty machine
+   * Operators revoke a member, unless the cluster cannot continue without it. A `stubborn` node ignores rejections and
+   * keeps running, as a stolen one would. `replacedUs` after the revocation, it is switched off, and an empty machine
    * starts under its name.
    */
   | {
@@ -17,7 +17,7 @@ export type Action =
       readonly stubborn: boolean
       readonly replacedUs: number | undefined
     }
-  /** Through a node, an operator asks the cluster to change its number of partitions. */
+  /** Through a node, an operator requests a new number of partitions. */
   | { readonly do: 'scale'; readonly partitions: number; readonly through: NodeSelector }
   /**
    * An operator edits the configuration file of a running node, and restarts the node. If `like` is given, the edit
@@ -42,8 +42,8 @@ export type Action =
   /** Through a node, an operator cancels the running plan (the change of the number of partitions). */
   | { readonly do: 'cancel-plan'; readonly through: NodeSelector }
   /**
-   * Through a node, an operator asks the cluster to remove a member. Unless the cluster refuses, the member then hands
-   * over its data and stops.
+   * Through a node, an operator requests the removal of a member. Unless the cluster rejects the request, the member
+   * transfers its data and stops.
    */
   | { readonly do: 'leave'; readonly node: NodeSelector; readonly through: NodeSelector }
   | {
@@ -82,7 +82,7 @@ export type Action =
 
 /** Through a node, an operator changes who may use the cluster. */
 export type AccessAction =
-  /** Makes one invite, which closes the cluster. All of `nodes` that are no members are started with it. */
+  /** Makes one invite, which closes the cluster. All of `nodes` that are not members are started with it. */
   | {
       readonly do: 'invite'
       readonly nodes: readonly NodeSelector[]
@@ -94,8 +94,8 @@ export type AccessAction =
   | { readonly do: 'revoke-token'; readonly name: string; readonly through: NodeSelector }
 
 /**
- * The expected answer: `ok`, `unavailable`, `unknown`, `missing`, `failed` (any error), or `value:TEXT`. With any other
- * answer, the run has failed.
+ * The expected response: `ok`, `unavailable`, `unknown`, `missing`, `failed` (any error), or `value:TEXT`. With any
+ * other response, the run has failed.
  */
 export type AnswerExpectation = string
 
@@ -113,7 +113,7 @@ export type Check =
   | { readonly kind: 'running'; readonly node: NodeSelector; readonly running: boolean }
   /** Within `withinUs`, all running replicas of the partition have applied the same entries. */
   | { readonly kind: 'caught-up'; readonly partition: number; readonly withinUs: number }
-  /** Within `withinUs`, no node has more bytes of unstored keys and values, or of logs. */
+  /** Within `withinUs`, no node has more than `sizeBytes` of unstored keys and values, or of logs. */
   | { readonly kind: 'unstored-max'; readonly sizeBytes: number; readonly withinUs: number }
   | { readonly kind: 'log-max'; readonly sizeBytes: number; readonly withinUs: number }
   /** Within `withinUs`, every running node knows of this number of other clusters. */

@@ -16,9 +16,15 @@ export type NodeSelector = string
  */
 export type CrashLoss = 'everything' | 'tail' | 'subset' | 'nothing'
 
-/** A checksum or a read notices these. All but the last need a large value, and may hit other records of its file. */
+/**
+ * Kinds of corruption that a checksum or a failed read detects. All but the last need a large value, and may hit other
+ * records of its file.
+ */
 export const BREAKAGES = ['value-bit', 'value-zeros', 'missing-segment', 'cut-segment', 'record-bit'] as const
-/** These leave a well-formed state, so only a comparison or a count notices them. They need a small value. */
+/**
+ * Kinds of corruption that leave a well-formed state, so that only a comparison of replicas or a count detects them.
+ * They need a small value.
+ */
 export const FORGERIES = ['other-value', 'older-value', 'other-expiry', 'missing-record'] as const
 export type Harm = (typeof BREAKAGES)[number] | (typeof FORGERIES)[number]
 
@@ -29,22 +35,19 @@ export type Fault =
       readonly node: NodeSelector
       readonly loses: CrashLoss
       readonly restartUs: number | undefined
-      /** The crash happens after this many further effects (writes, sends, answers) of the node. */ readonly effects: number
+      /** The crash happens after this many further effects (writes, sends, responses) of the node. */ readonly effects: number
     }
   | { readonly do: 'crash-all'; readonly loses: CrashLoss; readonly restartUs: number | undefined }
   | { readonly do: 'start'; readonly node: NodeSelector }
   | { readonly do: 'start-all' }
-  /**
-   * Stops a node gracefully: it first hands over the Raft groups that it leads, and tells its peers that it is
-   * stopping.
-   */
+  /** Stops a node gracefully: it first transfers its Raft leaderships, and tells its peers that it is stopping. */
   | { readonly do: 'stop'; readonly node: NodeSelector }
   /** Deletes the data directory, and with it the node's identity. The node starts again with a new peer id. */
   | { readonly do: 'wipe'; readonly node: NodeSelector }
   /**
    * Removes a machine permanently. The step is skipped if a Raft group would lose its majority of voters. If
    * `replacedUs` is given, an empty machine with the same name starts after that time. If `declaredUs` is given,
-   * operators ask the cluster to remove the old machine after that time, and repeat this until the cluster has done so.
+   * operators request the removal of the old machine after that time, and retry until it is removed.
    */
   | {
       readonly do: 'lose'
@@ -87,11 +90,11 @@ export type Fault =
    * other nodes are public. From then on, members relay for each other. Healing leaves the homes as they are.
    */
   | { readonly do: 'homes'; readonly groups: readonly (readonly NodeSelector[])[] }
-  /** The node gets a new address. Nothing answers at the old one, and all its connections die silently. */
+  /** The node gets a new address. Nothing responds at the old one, and all its connections die silently. */
   | { readonly do: 'readdress'; readonly node: NodeSelector }
   /**
-   * From now on, also after healing, the name of the nodes lists only these, or all if `lists` is empty. Before them
-   * come addresses that are silent or refuse.
+   * From now on, also after healing, the cluster's DNS name resolves to the nodes in `lists`, or to all nodes if that
+   * is empty. They are preceded by `deadCount` addresses that time out or refuse connections.
    */
   | { readonly do: 'name'; readonly lists: readonly NodeSelector[]; readonly deadCount: number }
   | { readonly do: 'name-server'; readonly fault: NameFault; readonly forUs: number }
@@ -135,7 +138,7 @@ export type Fault =
   | { readonly do: 'garble'; readonly from: NodeSelector; readonly to: NodeSelector; readonly channel: ChannelName }
   /**
    * False gossip: `from` tells `to`, with valid signatures, that `about` is dead, suspect, alive or has left. This must
-   * not violate any invariant, because the cluster's promises must not depend on the failure detector.
+   * not violate any invariant, because the cluster's guarantees must not depend on the failure detector.
    */
   | {
       readonly do: 'rumour'
@@ -151,8 +154,8 @@ export type Fault =
    */
   | { readonly do: 'strangers'; readonly node: NodeSelector; readonly count: number; readonly forUs: number }
   /**
-   * Until the faults end, `count` members without copies run at a time, and clients use them too. At random intervals
-   * of up to `lifeUs`, each pauses, is cut off, or is replaced by a new one.
+   * Until the faults end, `count` members without replicas run at a time, and clients use them too. At random intervals
+   * of up to `lifeUs`, each pauses, is isolated, or is replaced by a new one.
    */
   | { readonly do: 'without-copies'; readonly count: number; readonly lifeUs: number }
   /**
@@ -179,7 +182,7 @@ export type Fault =
   /** Sets `count` keys, cold-0, cold-1 and so on, that no other client uses. */
   | { readonly do: 'cold-keys'; readonly count: number }
   /**
-   * Damages a record on the real log, but leaves a good copy of each value on another node. The exceptions hit all
+   * Damages a record on the real log, but leaves a good replica of each value on another node. The exceptions hit all
    * nodes: `every-copy` leaves none, and `no-majority` gives each node but this one a different well-formed value.
    * Without `key`, the record is drawn at random, and the step is skipped if none fits.
    */

@@ -108,8 +108,8 @@ export class Mapping {
   }
 
   /**
-   * What messages call a key's value: the key's path, or just the mapping's name if the file has a plain value in place
-   * of the mapping.
+   * The name of a key's value in error messages: the key's path, or just the mapping's name if the file has a plain
+   * value in place of the mapping.
    */
   #subject(key: string): string {
     return this.located.kind === 'mapping' ? this.path(key) : this.name

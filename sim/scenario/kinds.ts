@@ -16,7 +16,7 @@ export interface Context {
   readonly hasIt: boolean
 }
 
-/** A value that was read, or undefined if it is invalid. In that case, the problem has already been reported. */
+/** A value that was read, or undefined if it is invalid. In that case, the error has already been reported. */
 export type Read<Value> = { readonly value: Value } | undefined
 
 /**
@@ -54,7 +54,7 @@ export function textual<Value>(form: {
   }
 }
 
-/** A whole number from `min` to `max`. */
+/** An integer from `min` to `max`. */
 export function count(min: number, max: number): Kind<number> {
   const expected = `a whole number from ${min} to ${max}`
   return textual({
@@ -118,7 +118,7 @@ export const period: Kind<number> = textual({
   write: writeDuration
 })
 
-/** A duration in whole ms, written with a unit. */
+/** A duration in integer ms, written with a unit. */
 export function milliseconds(min: number, max: number): Kind<number> {
   return textual({
     expected: 'a duration such as 150ms or 2s',

@@ -1,12 +1,12 @@
 import type { Scenario } from './scenario.js'
 
 /**
- * How many nodes of the configuration file may start late. To found the cluster, node1 and a majority of the file's
- * other nodes must start on time (`src/core/cluster-map/FOUNDING.md`, "Founding").
+ * How many nodes of the configuration file may start late. To bootstrap the cluster, node1 and a majority of the file's
+ * other nodes must start on time (`src/core/cluster-map/BOOTSTRAP.md`, "Bootstrap protocol").
  */
 export const lateMax = (nodes: number): number => Math.max(0, nodes - 2 - Math.floor((nodes - 1) / 2))
 
-/** Reports a problem if the cluster could not be founded without the nodes that start late. */
+/** Reports an error if the cluster could not be bootstrapped without the nodes that start late. */
 export function reportLate({ nodes, late, joiners }: Scenario, report: (message: string) => void): void {
   const twice = late.find((name, index) => late.indexOf(name) < index)
   const named = nodes - joiners.length

@@ -3,8 +3,8 @@ import { LARGE_VALUE_BYTES } from '../../src/core/disk-format/index.js'
 
 const SEPARATOR = '~'
 /**
- * Bytes: enough for a Raft log's record to stay in its segment; around the limit for values, with or without their
- * record's head; and above it.
+ * The sizes of padded values, in bytes: large enough for a Raft log record to stay in its segment; around the same
+ * threshold for values, with or without the record's head; and above it.
  */
 const SIZES = [
   [200, 1000],
@@ -21,7 +21,7 @@ export function padded(value: string, oneIn: number): string {
   return random.chance(1, oneIn) ? value.padEnd(random.between(min, max), SEPARATOR + value) : value
 }
 
-/** The value that `padded` has made this text from. Any other text comes back as it is. */
+/** The inverse of `padded`. Returns any other text unchanged. */
 export function unpadded(text: string, oneIn: number): string {
   const [value = ''] = text.split(SEPARATOR, 1)
   return padded(value, oneIn) === text ? value : text

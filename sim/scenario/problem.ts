@@ -11,7 +11,7 @@ export interface Problem {
 /** A position in the file. */
 export type Place = Omit<Problem, 'message'>
 
-/** Records a problem. The caller continues checking, so that all problems are reported together. */
+/** Records an error. The caller continues checking, so that all errors are reported together. */
 export type Report = (at: Place, message: string) => void
 
 /** `file:line:column: message` */
@@ -19,12 +19,12 @@ export function formatProblem(file: string, { line, column, message }: Problem):
   return `${file}:${line}:${column}: ${message}`
 }
 
-/** Number of problems that are reported for one file; further ones are only counted. */
+/** Number of errors that are reported for one file; further ones are only counted. */
 const PROBLEMS_MAX = 100
 /** Maximum characters of one message. Messages of the YAML parser may be long, because they quote whole lines. */
 const MESSAGE_SIZE_MAX = 400
 
-/** A `Report` that collects problems, and returns them sorted by position. */
+/** A `Report` that collects errors, and returns them sorted by position. */
 export function gatherProblems(): { readonly report: Report; readonly problems: () => readonly Problem[] } {
   const kept: Problem[] = []
   let more = 0

@@ -77,7 +77,7 @@ export const setupFields: Fields<Setup> = {
 }
 
 /**
- * Reads a scenario file. Reports all problems together, repairs nothing, and never throws.
+ * Reads a scenario file. Reports all errors together, repairs nothing, and never throws.
  * @param file the file's path. If the text contains no name for the scenario, the name is taken from this path
  */
 export function readScenario(

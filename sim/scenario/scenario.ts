@@ -40,8 +40,7 @@ export interface Scenario {
    */
   readonly segments: SegmentSetup | undefined
   /**
-   * A node's turn (a pass of its main loop) begins this many µs after it was requested. It also handles the inputs that
-   * arrive in the meantime.
+   * A node's turn begins this many µs after it was requested. It also handles the inputs that arrive in the meantime.
    */
   readonly turnUs: number
   /** The offset and drift of each node's clock. A node that is missing here has an exact clock. */
@@ -54,7 +53,7 @@ export interface Scenario {
   readonly clients: ClientLoad | undefined
   /**
    * The clients of transactions, scans and watches (`sim/store`). If undefined, there are none, and the store's
-   * promises are not checked.
+   * guarantees are not checked.
    */
   readonly store: StoreLoad | undefined
   /**
@@ -82,7 +81,10 @@ export interface Scenario {
 export interface Alike {
   /** The N of `--expect N`. */
   readonly expected: number
-  /** What each node joins: a name of all nodes, a list of their addresses, only the next node, or only node1. */
+  /**
+   * How each node discovers the others: a DNS name of all nodes, a list of their addresses, only the next node, or only
+   * node1.
+   */
   readonly finds: 'name' | 'list' | 'chain' | 'first'
 }
 
@@ -112,8 +114,7 @@ export interface Clock {
 }
 
 /**
- * The load of open-loop clients, which send each operation at its own time, even if earlier ones have not been
- * answered.
+ * The load of open-loop clients, which send each operation at its own time, even if earlier ones are still in flight.
  */
 export interface ClientLoad {
   readonly operationsPerSecond: number
@@ -126,13 +127,13 @@ export interface ClientLoad {
   readonly timeoutUsMin: number
   readonly timeoutUsMax: number
   /**
-   * Maximum number of times that a client retries an operation that was refused, or whose outcome is unknown. A retried
-   * set has a new value.
+   * Maximum number of times that a client retries an operation that was rejected, or whose outcome is unknown. A
+   * retried set has a new value.
    */
   readonly retries: number
 }
 
-/** What the store's clients can do. `sim/store/workloads` describes each. */
+/** The workloads of the store's clients. `sim/store/workloads` describes each. */
 export const WORKLOADS = [
   'transactions',
   'expiry',

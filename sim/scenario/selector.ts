@@ -20,7 +20,7 @@ export const nodeName: Kind<string> = textual({
 
 /**
  * Selects a node by its name, or by a description such as `master of 0`, which is only evaluated when the step is
- * carried out.
+ * executed.
  */
 export const selector: Kind<NodeSelector> = textual({ expected: EXPECTED, parse: parseSelector, write: String })
 

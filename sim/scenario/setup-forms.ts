@@ -100,7 +100,7 @@ export const tuningFields: Fields<NodeTuning> = {
   turnReadBytesMax: required('turn-read-bytes-max', count(1, 2 ** 30))
 }
 
-/** Returns why a node would refuse this tuning: one message for each problem. */
+/** Returns the errors for which a node would reject this tuning, one message each. */
 export function tuningProblems(given: Partial<NodeTuning>): string[] {
   const problems: string[] = []
   const tuning = { ...defaultTuning, ...given }

@@ -19,7 +19,7 @@ export interface LocatedEntry {
   readonly value: Located
 }
 
-/** Maximum length of a scenario file, in characters. A larger file is refused without being parsed. */
+/** Maximum length of a scenario file, in characters. A larger file is rejected without being parsed. */
 export const SCENARIO_SIZE_MAX = 512 * 1024
 /** How deep mappings and lists may nest. Valid scenarios need six levels. */
 const DEPTH_MAX = 12

@@ -1,6 +1,6 @@
 about: |-
   Given three nodes that start alike,
-  when the founder loses its disk before anybody else has the first map,
+  when the bootstrap member loses its disk before anybody else has the first map,
   then the others found that same cluster with its successor, which joins under the old name.
 alike: {expected: 3}
 replicas: 3

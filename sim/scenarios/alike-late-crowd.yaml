@@ -1,5 +1,5 @@
 about: |-
-  Given a cluster that two nodes have founded,
+  Given a cluster that two nodes have bootstrapped,
   when two more start alike, and meet each other long before they reach a member,
   then they found no second cluster, but join.
 nodes: 4

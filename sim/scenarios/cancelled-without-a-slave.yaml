@@ -1,5 +1,5 @@
 about: |-
-  Given copies that the configuration file places, and a slave that is lost for good,
+  Given replicas that the configuration file places, and a slave that is lost permanently,
   when a plan for more partitions is reverted, so that partitions have to merge again,
   then they merge without that slave once the plan has waited for it in vain, no write is lost, and another plan can start.
 partitions: 2

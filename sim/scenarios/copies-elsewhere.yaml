@@ -1,7 +1,7 @@
 about: |-
   Given three nodes under load,
   when copies of all their disks are started elsewhere, as in a restore drill,
-  then no mastership changes, every request is answered, and no copy is ever ready.
+  then no mastership changes, every request is served, and no copy is ever ready.
 clients: {rate: 100/s, sets: 1, deletes: 0, gets: 0}
 steps:
   - at: 2s

@@ -1,5 +1,5 @@
 about: |-
-  Given a copy of a node that the members have refused,
+  Given a copy of a node that the members have rejected,
   when an empty machine replaces another member while the original node is down,
   then this new member, which has never connected to the original node, does not accept the copy in its place.
 nodes: 5

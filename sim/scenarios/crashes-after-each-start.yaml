@@ -1,7 +1,7 @@
 about: |-
-  Given four nodes and three copies,
+  Given four nodes and three replicas,
   when one node crashes soon after each start, and is never absent long enough to be replaced for a single absence,
-  then the absences add up: other nodes get its copies, and another machine can be lost while it is down.
+  then the absences add up: other nodes get its replicas, and another machine can be lost while it is down.
 nodes: 4
 replicas: 3
 partitions: 4

@@ -1,6 +1,6 @@
 about: |-
   Given keys that no client reads, when records are damaged on all three nodes, the master has a well-formed but
-  different value, and one key loses all copies, then the scrub repairs or replaces the copies, and a set heals that key.
+  different value, and one key loses all replicas, then the scrub repairs or replaces the replicas, and a set heals that key.
 segments: {bytes: 16384, checkpoint-bytes: 1024, padded: 1/1}
 tuning: {scrub-interval: 6s}
 duration: 4s

@@ -13,7 +13,7 @@ steps:
     check: {master: node1}
   - at: 42s
     check: {caught-up: 0, within: 5s}
-  # Two of three are still needed, and enough.
+  # The quorum is still two of three voters.
   - at: 48s
     crash: {node: node2, loses: everything}
   - at: 48500ms

@@ -1,7 +1,7 @@
 about: |-
-  Given a cluster that has lost the founder's machine and another one,
+  Given a cluster that has lost the bootstrap member's machine and another one,
   when both are replaced at the same time, so that they connect to each other before they reach the rest,
-  then they do not found a new cluster, and both take the places of the lost machines.
+  then they do not bootstrap a new cluster, and both take the places of the lost machines.
 nodes: 5
 replicas: 3
 tuning: {replace-after: 1s}

@@ -1,5 +1,5 @@
 about: |-
-  Given the founder, whose address all nodes were given first,
+  Given the bootstrap member, whose address all nodes were given first,
   when it is lost and all others restart,
   then they find each other and continue without it.
 clients: 50/s

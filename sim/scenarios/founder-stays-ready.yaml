@@ -1,5 +1,5 @@
 about: |-
-  Given a node that founded a cluster alone,
+  Given a node that bootstrapped a cluster alone,
   when others join it,
   then they still accept it under its identity, and it stays ready.
 nodes: 3

@@ -1,7 +1,7 @@
 about: |-
   Given a new node whose disk is full,
-  when a machine is lost for good, and later another one,
-  then the missing copies were created on nodes with free space, and all partitions accept writes as before.
+  when a machine is lost permanently, and later another one,
+  then the missing replicas were created on nodes with free space, and all partitions accept writes as before.
 nodes: 5
 joiners: [node5]
 replicas: 3

@@ -1,7 +1,7 @@
 about: |-
   Given a master that is stopped gracefully,
   when clients continue to send requests,
-  then it hands over its mastership before it stops, no write waits for an election, and it comes back as master.
+  then it transfers its leadership before it stops, no write waits for an election, and it comes back as master.
 clients: {rate: 50/s, retries: 1}
 steps:
   - at: 2s

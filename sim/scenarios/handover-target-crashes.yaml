@@ -1,5 +1,5 @@
 about: |-
-  Given a master that hands over its mastership because it is being stopped,
+  Given a master that transfers its leadership because it is being stopped,
   when the node that takes over dies as soon as it has won,
   then the remaining nodes elect another master, and nothing is lost.
 nodes: 5

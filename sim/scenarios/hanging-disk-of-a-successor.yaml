@@ -1,6 +1,6 @@
 about: |-
-  Given five nodes and three copies,
-  when a machine is lost, and the disk of the node that should take over its copy and its vote on the map hangs for good,
+  Given five nodes and three replicas,
+  when a machine is lost, and the disk of the node that should take over its replica and its vote on the map hangs permanently,
   then another node takes over, and another machine can be lost.
 nodes: 5
 replicas: 3

@@ -1,7 +1,7 @@
 about: |-
   Given three nodes under load,
   when the master is cut off from both slaves,
-  then it steps down and refuses requests, the majority continues, and the healed cluster agrees with the majority.
+  then it steps down and rejects requests, the majority continues, and the healed cluster agrees with the majority.
 clients: 50/s
 steps:
   - at: 2s

@@ -1,5 +1,5 @@
 about: |-
-  Given masters whose logs are compacted, and a node that was not running when the cluster was founded,
+  Given masters whose logs are compacted, and a node that was not running when the cluster was bootstrapped,
   when it starts after twenty seconds,
   then it gets its snapshots at once: it does not have to wait, although no node was bound to its name before.
 nodes: 5

@@ -1,5 +1,5 @@
 about: |-
-  Given five nodes that vote on the cluster map, one of which was not running when the cluster was founded,
+  Given five nodes that vote on the cluster map, one of which was not running when the cluster was bootstrapped,
   when it starts and the map binds its name to it,
   then it starts from the state that belongs to the partition's log, not from the newer map that it was sent: all replicas are equal at every entry.
 nodes: 5

@@ -1,7 +1,7 @@
 about: |-
   Given five nodes, where one node is master of some partitions but can never reach the coordinator,
   when a member leaves, so that each partition needs three of the remaining four, and then a plan is requested through that node,
-  then both succeed: each partition gets copies on nodes that its master can reach, and other nodes forward that node's requests.
+  then both succeed: each partition gets replicas on nodes that its master can reach, and other nodes forward that node's requests.
 nodes: 5
 replicas: 3
 partitions: 8

@@ -1,5 +1,5 @@
 about: |-
-  Given partitions with a single copy, one of which is being moved to a new node,
+  Given partitions with a single replica, one of which is being moved to a new node,
   when the new node is lost before it has the data,
   then all nodes still find the node that has the data.
 nodes: 4

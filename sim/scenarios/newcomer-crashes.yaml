@@ -1,5 +1,5 @@
 about: |-
-  Given a new member that is receiving its first copy,
+  Given a new member that is receiving its first snapshot,
   when it loses power in the middle, twice, and right after the end,
   then it starts over, never serves or votes with an incomplete state, and catches up.
 joiners: [node3]

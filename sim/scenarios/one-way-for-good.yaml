@@ -1,7 +1,7 @@
 about: |-
   Given three nodes, where nothing that the master sends to one slave arrives any more, while everything else does,
-  when this lasts for good,
-  then the master stays, and from the fifth second on clients of every node are answered: the third node forwards the slave's requests.
+  when this lasts permanently,
+  then the master stays, and from the fifth second on clients of every node are served: the third node forwards the slave's requests.
 clients: {rate: 30/s, timeout: 4s}
 steps:
   - {at: 2s, cut-one-way: {from: [node1], to: [node2]}}

@@ -1,7 +1,7 @@
 about: |-
-  Given two nodes that can never reach each other, where one is the master of a partition and the other has a copy or none,
+  Given two nodes that can never reach each other, where one is the master of a partition and the other has a replica or none,
   when clients send requests to the other one,
-  then a third node forwards their writes, and answers their reads.
+  then a third node forwards their writes, and serves their reads.
 nodes: 4
 replicas: 3
 partitions: 2

@@ -1,7 +1,7 @@
 about: |-
   Given publishers and subscribers on three nodes,
   when one node is frozen for three seconds, and another one crashes and returns,
-  then SUBSCRIBE is answered within 2 s, the subscribers of the crashed process are no longer counted,
+  then SUBSCRIBE returns within 2 s, the subscribers of the crashed process are no longer counted,
   and both nodes catch up with all subscriptions.
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms}
 duration: 6s

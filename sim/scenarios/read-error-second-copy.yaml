@@ -1,5 +1,5 @@
 about: |-
-  Given two copies of a partition, the second of which has no vote,
+  Given two replicas of a partition, the second of which has no vote,
   when the second one cannot be read for a moment,
   then it receives its state again from the only voter.
 nodes: 2

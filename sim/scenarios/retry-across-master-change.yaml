@@ -1,5 +1,5 @@
 about: |-
-  Given writes whose master dies after it has committed them and before it has answered,
+  Given writes whose master dies after it has committed them and before it has responded,
   when the node that took the request sends them to the next master with the same number,
   then each is applied once, and the client gets the first result.
 partitions: 2

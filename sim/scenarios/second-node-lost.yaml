@@ -1,6 +1,6 @@
 about: |-
-  Given a file that names two nodes, each with a copy of everything,
-  when the second one is lost for good,
+  Given a file that names two nodes, each with a replica of everything,
+  when the second one is lost permanently,
   then the first one continues with all data, and can still change the number of partitions.
 nodes: 2
 replicas: 3

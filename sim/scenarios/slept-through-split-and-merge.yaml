@@ -1,5 +1,5 @@
 about: |-
-  Given logs that are truncated at once, and copies that are replaced when a node is away for a second,
+  Given logs that are truncated at once, and replicas that are replaced when a node is away for a second,
   when a node is away while its partitions move to others, split, merge and split again,
   then its old data are obsolete when it comes back: it deletes them, and receives its new partitions as snapshots.
 nodes: 4

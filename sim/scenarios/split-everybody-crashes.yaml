@@ -1,5 +1,5 @@
 about: |-
-  Given three nodes, the first of which has just split its copy,
+  Given three nodes, the first of which has just split its replica,
   when all lose power at once, and again at the next split,
   then nodes that had the right half still have it, and the others create the same one.
 clients: {rate: 100/s, keys: 50, retries: 2}

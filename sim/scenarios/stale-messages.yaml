@@ -1,5 +1,5 @@
 about: |-
-  Given a recording of everything that node1 sends as master, and of the answers,
+  Given a recording of everything that node1 sends as master, and of the responses,
   when it is delivered a second time, seconds later, after the mastership has changed twice,
   then no vote, acknowledgement or append of an old term has any effect.
 clients: {rate: 50/s, keys: 2}

@@ -1,5 +1,5 @@
 about: |-
-  Given a master that is stolen, when it is revoked while it is cut off, and then ignores its refusals,
+  Given a master that is stolen, when it is revoked while it is cut off, and then ignores the rejections,
   then it is sent nothing else, its clients get no stale read and no acknowledged write, and an invited machine takes its name.
 nodes: 4
 replicas: 3

@@ -1,6 +1,6 @@
 about: |-
-  Given clients that repeat increments through other nodes, and holders of locks that pause beyond their time,
-  when answers are lost and the master crashes,
+  Given clients that retry increments through other nodes, and holders of locks that pause beyond their time,
+  when responses are lost and the master crashes,
   then each counter shows the number of its increments, and no write with an old token is applied.
 store: {workloads: [counters, locks], rate: 200/s, timeout: 200ms..400ms}
 steps:

@@ -1,6 +1,6 @@
 about: |-
-  Given clients that repeat increments in slots through other nodes, give some up, and send old copies late,
-  when answers are lost and the master crashes,
+  Given clients that retry increments in slots through other nodes, give some up, and send old duplicates late,
+  when responses are lost and the master crashes,
   then no increment is applied twice, and none after a later one of its slot.
 store: {workloads: [slots], rate: 200/s, timeout: 200ms..400ms}
 steps:

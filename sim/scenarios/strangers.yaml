@@ -1,5 +1,5 @@
 about: |-
-  Given peers that are no members, some of which claim to belong to the cluster,
+  Given peers that are not members, some of which claim to belong to the cluster,
   when they connect to every node, send random, damaged and replayed frames, and leave,
   then no node crashes, no master changes, clients are served, and nothing is left behind.
 clients: 50/s

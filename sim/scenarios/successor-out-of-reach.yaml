@@ -1,5 +1,5 @@
 about: |-
-  Given five nodes and three copies,
+  Given five nodes and three replicas,
   when a machine is lost, and the node that should take over runs but can never reach the masters,
   then another node takes over, and another machine can be lost.
 nodes: 5

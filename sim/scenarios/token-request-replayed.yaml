@@ -1,5 +1,5 @@
 about: |-
-  Given a token that was added and revoked, when a late copy of the request that added it reaches the coordinator, then it stays revoked.
+  Given a token that was added and revoked, when a late duplicate of the request that added it reaches the coordinator, then it stays revoked.
 steps:
   - at: 1s
     replay: {from: node2, to: node1, channel: cluster, for: 100ms, delay: 2s}

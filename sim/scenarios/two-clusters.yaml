@@ -1,5 +1,5 @@
 about: |-
-  Given a founder that is started again without its disk, and so founds a second cluster,
+  Given a bootstrap member that is started again without its disk, and so bootstraps a second cluster,
   when the old members dial its address, except one that cannot reach it,
   then all nodes of both clusters say so for as long as both run, and the old members stop saying it once it is gone.
 nodes: 4
@@ -20,5 +20,5 @@ steps:
   - {at: 141s, crash: node1}
   - {at: 142s, check: {other-clusters: 0, within: 75s}}
 duration: 220s
-# The invariants take both clusters for one.
+# The invariants treat both clusters as one.
 expect: {heals: false, violated: [state-hash, election-safety]}

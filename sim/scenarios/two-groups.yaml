@@ -1,7 +1,7 @@
 about: |-
   Given six nodes in two groups of three, each with half of the partitions,
   when one group loses its majority,
-  then its partitions refuse requests, and the other group's continue, through any running node.
+  then its partitions reject requests, and the other group's continue, through any running node.
 nodes: 6
 partitions: 2
 groups: [[node1, node2, node3], [node4, node5, node6]]

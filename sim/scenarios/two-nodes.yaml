@@ -1,7 +1,7 @@
 about: |-
-  Given a cluster of two nodes, the second of which holds copies and does not vote,
+  Given a cluster of two nodes, the second of which holds replicas and does not vote,
   when the link between them is cut,
-  then the first one continues, the second one refuses writes and default reads, and after the cut both have the same data.
+  then the first one continues, the second one rejects writes and default reads, and after the cut both have the same data.
 nodes: 2
 steps:
   - at: 1s

@@ -1,7 +1,7 @@
 about: |-
-  Given four nodes and three copies, some of them on a disk that can no longer be read,
-  when partitions are merged, for which all copies have to answer,
-  then other nodes have got these copies meanwhile, and the plan waits for nothing.
+  Given four nodes and three replicas, some of them on a disk that can no longer be read,
+  when partitions are merged, for which all replicas have to respond,
+  then other nodes have got these replicas meanwhile, and the plan waits for nothing.
 nodes: 4
 replicas: 3
 partitions: 4

@@ -1,7 +1,7 @@
 about: |-
   Given five nodes in three zones, with the masters in zone a,
-  when zone a is down until its copies are rebuilt elsewhere, and later a node restarts in another zone,
-  then writes go on, the copies are spread again, and the masters return.
+  when zone a is down until its replicas are rebuilt elsewhere, and later a node restarts in another zone,
+  then writes continue, the replicas are spread again, and the masters return.
 nodes: 5
 partitions: 2
 replicas: 3

@@ -1,7 +1,7 @@
 # A scenario for the simulator: npm run sim -- --scenario FILE [--seed SEED]
 name: zones 628
 about: |-
-  Copies are spread over zones, which fail and return. With --small.
+  Replicas are spread over zones, which fail and return. With --small.
 nodes: 6
 partitions: 2
 replicas: 5

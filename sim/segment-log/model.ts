@@ -21,13 +21,13 @@ const printed = (results: readonly RangeResult[]): string =>
     )
     .join()
 
-/** What the disk has acknowledged, and what it is still working on. Its checks throw a `Violation`. */
+/** A reference model of the disk: its acknowledged contents and pending writes. Its checks throw a `Violation`. */
 export class Model {
   acknowledged = new ByteMap()
-  /** Oldest first. */
+  /** The unacknowledged batches, oldest first. */
   readonly batches: Array<readonly DiskOperation[]> = []
   readonly clears = new Set<KeyRange>()
-  /** Whether a file was damaged, so that `corrupt` is an honest answer. */
+  /** Whether a file was damaged, so that `corrupt` is a legitimate error. */
   isDamaged = false
 
   written(batch: readonly DiskOperation[]): void {
@@ -41,7 +41,7 @@ export class Model {
     this.acknowledged.apply(this.acknowledged.entries(range).map(({ key }) => ({ kind: 'delete', key })))
   }
 
-  /** Accepts the errors that were planted, and reports of damage that name a file. */
+  /** Accepts the errors that were injected, and reports of damage that name a file. */
   checkError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error
     if (
@@ -51,7 +51,7 @@ export class Model {
       throw new Violation('errors', `${error.code}: ${error.message}`)
   }
 
-  /** Null if the read fails for a good reason. */
+  /** Reads a key. Returns null if the read fails with an expected error. */
   #read(disk: Reader, key: Uint8Array): Uint8Array | undefined | null {
     try {
       return disk.get(key)
@@ -61,7 +61,7 @@ export class Model {
     }
   }
 
-  /** What readers have to see now. How far the clears have got is up to the disk. */
+  /** The contents that readers must see now. The progress of pending clears is taken from the disk. */
   visible(disk: Reader): ByteMap {
     const visible = this.acknowledged.fork()
     for (const range of this.clears)
@@ -89,7 +89,7 @@ export class Model {
   /**
    * After a crash, the disk has all that it acknowledged, the next batch completely or not at all, and any part of each
    * clear.
-   * @returns false if damage hides which it is
+   * @returns false if damage makes the outcome undecidable
    */
   checkRestart(disk: Reader, keys: readonly Buffer[]): boolean {
     const found = keys.map((key) => ({ key, value: this.#read(disk, key) }))

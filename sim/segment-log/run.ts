@@ -16,7 +16,7 @@ const SETTLING_TICKS = 60
 const SETTLING_STEPS_MAX = 100_000
 
 export interface LogRunResult {
-  /** `invariant: text`, or undefined if all held. */
+  /** `invariant: text`, or undefined if all invariants held. */
   readonly violation: string | undefined
   readonly counts: Readonly<Record<string, number>>
   readonly traceHash: string
@@ -108,7 +108,7 @@ class LogRun {
     this.#readCount = 0
     this.#state = 'over'
     if (this.#model.isDamaged && this.files.isTailDamaged) {
-      this.counts.damagedTails++ // only other nodes can notice that, by the numbers of batches
+      this.counts.damagedTails++ // only other nodes can detect a damaged tail, by batch numbers
       return
     }
     try {

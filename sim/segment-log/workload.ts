@@ -101,7 +101,7 @@ export class Workload {
     }
   }
 
-  /** A part of a recent payload, or of one whose segment may be gone. */
+  /** Returns a subarray of a recent payload, or of an old one whose segment may have been deleted. */
   #view(): Uint8Array {
     const random = this.#random
     const payload = this.#payloads.at(-1 - random.below(random.chance(1, 2) ? 3 : 30)) ?? this.#bytes(LARGE_BYTES, 400)

@@ -24,7 +24,7 @@ import { trueWallMs } from './wall-time.js'
 
 type Answer = TransactionAnswer | BlockAnswer | ScanAnswer | ClearAnswer | CountAnswer | ExportAnswer | ProgramAnswer
 
-/** One request of a client, and its answer. */
+/** One request of a client, and its response. */
 export interface Call<Request = unknown, Answered extends Answer = Answer> {
   readonly number: number
   readonly request: Request
@@ -32,9 +32,9 @@ export interface Call<Request = unknown, Answered extends Answer = Answer> {
   readonly through: string
   readonly peer: PeerId
   readonly calledUs: number
-  /** Infinity as long as there is no answer. */
+  /** Infinity as long as there is no response. */
   returnedUs: number
-  /** Stays undefined if the process ends before it answers. */
+  /** Stays undefined if the process ends before it responds. */
   answer: Answered | undefined
 }
 
@@ -59,7 +59,7 @@ export function outcomeOf({ answer }: Call): 'answered' | 'unchanged' | 'unknown
 export const describeCall = ({ number, request, isLocal, through, calledUs, returnedUs, answer }: Call): string =>
   `#${number} ${isLocal ? 'local ' : ''}${show(request)} through ${through} at ${calledUs / 1000} ms, ${answer === undefined ? 'never answered' : `answered at ${returnedUs / 1000} ms with ${show(answer)}`}`
 
-/** The workloads send only valid requests, so these answers are faults of the store. */
+/** Error codes that indicate a bug in the store, because the workloads send only valid requests. */
 export const NEVER_DESERVED: ReadonlySet<KvErrorCode> = new Set([
   'internal',
   'bad_request',
@@ -70,13 +70,13 @@ export const NEVER_DESERVED: ReadonlySet<KvErrorCode> = new Set([
   'not_implemented'
 ])
 
-/** The one exception: some blocks have a deadline that is too far ahead. */
+/** The one exception to `NEVER_DESERVED`: some blocks deliberately have a deadline that is too far ahead. */
 const isRightlyRefused = ({ request, answer, calledUs }: Call): boolean =>
   answer?.kind === 'failed' &&
   answer.detail.code === 'bad_request' &&
   ((request as Partial<Block>).deadlineMs ?? 0) > trueWallMs(calledUs) + DEADLINE_MS_MAX
 
-/** Sends the workloads' requests to nodes, and records them with their answers and times. */
+/** Sends the workloads' requests to nodes, and records them with their responses and times. */
 export class StoreClients {
   readonly transactions: TransactionCall[] = []
   readonly blocks: BlockCall[] = []
@@ -86,7 +86,7 @@ export class StoreClients {
   readonly counts: CountCall[] = []
   readonly #world: World
   readonly #broken: (text: string) => void
-  /** The calls without an answer, each with its node and the function that ends it. */
+  /** The calls in flight, each with its node and the function that ends it. */
   readonly #waiting = new Map<Call, { readonly node: VirtualNode; readonly over: () => void }>()
   readonly #blocking = new Set<Call>()
   #count = 0
@@ -103,14 +103,14 @@ export class StoreClients {
     return this.#lastFailed === undefined ? 'no request has failed' : describeCall(this.#lastFailed)
   }
 
-  /** Without the blocking commands, which may wait for ever. */
+  /** Number of calls in flight, excluding blocking commands, which may wait for ever. */
   get waitingCount(): number {
     return this.#waiting.size - this.#blocking.size
   }
 
   /**
-   * In this method and the next seven, `over` is called in an event of its own, when the answer has come or the process
-   * has ended.
+   * In this method and the next seven, `over` is called in an event of its own, when the response has arrived or the
+   * process has ended.
    */
   transact(
     node: VirtualNode,
@@ -229,7 +229,7 @@ export class StoreClients {
     return call
   }
 
-  /** A process has ended: its open requests are never answered. */
+  /** A process has ended: its in-flight requests get no response. */
   nodeEnded(node: VirtualNode): void {
     for (const waiting of this.#waiting.values()) if (waiting.node === node) waiting.over()
   }

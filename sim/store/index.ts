@@ -1,6 +1,6 @@
 /**
- * Clients of the store, and a model that checks their answers against the committed logs. `../README.md`, "The store",
- * says how.
+ * Clients of the store, and a model that checks their responses against the committed logs. `../README.md`, "The
+ * store", says how.
  */
 export { StoreRun } from './store-run.js'
 export { Totals } from './totals.js'

@@ -45,16 +45,16 @@ export interface StoreContext {
   readonly violate: (invariant: string, atUs: number, text: string) => void
 }
 
-/** How often the disks are looked at during the faults, in µs of virtual time. */
+/** How often the disks are sampled during the faults, in µs of virtual time. */
 const SAMPLE_EVERY_US = 500_000
 /**
- * How long a healed cluster may take to answer the clients' last requests, to remove ended keys, or to deliver all
- * changes, in virtual ms.
+ * How long a healed cluster may take to respond to the clients' last requests, to remove expired keys, or to deliver
+ * all changes, in virtual ms.
  */
 const SETTLE_MS = 120_000
 /** A healed cluster wakes a blocked command within this many virtual ms. After 60 s, it would wake by itself. */
 const WAKE_MS = 30_000
-/** Only so many violations of each promise are reported. */
+/** Maximum number of reported violations per guarantee. */
 const VIOLATIONS_PER_PROMISE_MAX = 5
 
 /** The store's part of a run: starts the workloads, collects logs and disks, and checks everything at the end. */
@@ -91,7 +91,7 @@ export class StoreRun {
     this.#logs = new Logs((partition, index) => observer.committedTerm(partition, index))
     this.#model = new Model(this.#logs, scenario.partitions, this.totals, this.#stage.clients)
     if (!this.#has('upgrade')) return
-    // A node that comes late is of the next version, because an older one could not join after the upgrade.
+    // A node that is added later runs the next version, because an older one could not join after the upgrade.
     world.knownClusterVersion = NEXT_CLUSTER_VERSION
     for (const node of world.nodes.values())
       if (scenario.late.includes(node.name) || scenario.joiners.includes(node.name))
@@ -205,7 +205,7 @@ export class StoreRun {
   }
 
   /**
-   * Checks all answers and events, and ends the watches. To be called when the cluster is calm.
+   * Checks all responses and events, and ends the watches. To be called when the cluster is healthy and idle.
    * @param lost nodes that need not be up to date
    */
   async verify(lost: ReadonlySet<string>): Promise<void> {
@@ -228,7 +228,7 @@ export class StoreRun {
     const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
     if (isHealed && (await this.#blockClients?.deliverOldCopies(SETTLE_MS)) === false)
       this.#violate('liveness', this.#nowUs, `a calm cluster does not answer blocks: ${stage.clients.lastFailure}`)
-    // The observer learns of commits from batches and reports, which may follow the answers.
+    // The observer learns of commits from batches and reports, which may follow the responses.
     await world.run(1000)
     this.#model.advance()
     time.check(this.#model, stage.clients, this.#report, leapUs)
@@ -294,7 +294,9 @@ export class StoreRun {
       await clients.drainFullDisks(() => this.#settles('drains', () => this.#disks.garbage(present())))
   }
 
-  /** Blocked commands get the elements that are there, and those that come. Then the others are cancelled. */
+  /**
+   * Checks that blocked commands receive both existing and newly pushed elements. Then cancels the remaining commands.
+   */
   async #endCollections(clients: CollectionClients, lost: ReadonlySet<string>): Promise<void> {
     const { world } = this.#context
     clients.block()
@@ -329,7 +331,7 @@ export class StoreRun {
     }
   }
 
-  /** A key that is due by the true time, but still stored. */
+  /** Finds a key that has expired by the true time, but is still stored. */
   #unremoved(time: TimeRules): string | undefined {
     const timeline = this.#model.timelines.all.find(({ now }) => time.isDueSoon(now?.expiresAtMs))
     return timeline === undefined
@@ -342,8 +344,8 @@ export class StoreRun {
     const check = (): Array<ReturnType<typeof checkWatch>> =>
       this.#watchers.map((watcher) => checkWatch(this.#model, watcher, hasDamage))
     let verdicts = check()
-    // A watcher may get a change before the observer knows that it is committed. So whatever is wrong has to stay wrong
-    // for a while.
+    // A watcher may get a change before the observer knows that it is committed. So a mismatch counts only if it
+    // persists.
     for (
       let waitMs = 250;
       waitMs < SETTLE_MS &&

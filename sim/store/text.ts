@@ -15,7 +15,7 @@ export const nameOf = (database: number, key: string): string => `${database}/${
 const SHOWN_SIZE_MAX = 700
 
 /**
- * A request, an answer or an event as JSON with sorted fields, so that equal values have equal texts. Undefined fields
+ * A request, a response or an event as JSON with sorted fields, so that equal values have equal texts. Undefined fields
  * are left out.
  */
 export function canonical(value: unknown): string {
@@ -31,6 +31,6 @@ export function canonical(value: unknown): string {
 
 /** Like `canonical`, but shortened for the text of a violation. */
 export function show(value: unknown): string {
-  const text = canonical(value).replaceAll(/\xfe{8,}/g, ({ length }) => `…${length}`) // padding
+  const text = canonical(value).replaceAll(/\xfe{8,}/g, ({ length }) => `…${length}`) // abbreviates runs of padding bytes
   return text.length > SHOWN_SIZE_MAX ? `${text.slice(0, SHOWN_SIZE_MAX)}…` : text
 }

@@ -1,7 +1,4 @@
-/**
- * How often things really happened, by name. The command line adds up the totals of all seeds, so that an idle workload
- * is noticed.
- */
+/** Named event counters. The command line adds up the totals of all seeds, so that an idle workload is noticed. */
 export class Totals {
   readonly #counts = new Map<string, number>()
 

@@ -1,4 +1,4 @@
 import { TRUE_TIME_START_MS } from '../world/node-clock.js'
 
-/** What a right wall clock shows at a virtual time, in ms since 1970. */
+/** The true Unix time in ms at a virtual time. */
 export const trueWallMs = (atUs: number): number => TRUE_TIME_START_MS + atUs / 1000

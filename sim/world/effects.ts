@@ -16,9 +16,9 @@ import type {
 } from '../../src/ports/index.js'
 
 /**
- * Counts the effects of a process (disk batches, frames, streams, answers to clients), and ends the process after a
- * given number of them. This allows a crash to happen between any two effects of one turn (a pass of the node's main
- * loop). The remaining effects of the turn then never take place.
+ * Counts the effects of a process (disk batches, frames, streams, responses to clients), and ends the process after a
+ * given number of them. This allows a crash to happen between any two effects of one turn. The remaining effects of the
+ * turn then never take place.
  */
 export class EffectBudget {
   #left = Infinity

@@ -26,12 +26,14 @@ export const newAddressAt = (index: number, change: number): Multiaddr =>
 const STRANGERS_HOST = '/ip4/10.9.9.9/'
 
 /**
- * The address of a stranger: a peer that is not one of the simulated nodes.
- * @param number distinguishes the strangers, from 1
+ * The address of a non-member: a peer that is not one of the simulated nodes.
+ * @param number distinguishes these peers, from 1
  */
 export const strangerAddressAt = (number: number): Multiaddr => `${STRANGERS_HOST}tcp/${number}` as Multiaddr
 
-/** The address of a member without copies. Like a stranger, it is not watched. @param number from 1 */
+/**
+ * The address of a member without replicas. Like a non-member, it is invisible to the `Watcher`. @param number from 1
+ */
 export const addressWithoutCopiesAt = (number: number): Multiaddr => strangerAddressAt(10_000 + number)
 
 export const isStrangerAddress = (address: string): boolean => address.startsWith(STRANGERS_HOST)

@@ -9,7 +9,7 @@ import type { VirtualNode, World } from './world.js'
 export type SimulatedInvite = Pick<Invite, 'clusterId' | 'certificate'> & { readonly members: readonly string[] }
 
 /**
- * Asks a running node for an invite, as `POST /v1/invites` does.
+ * Requests an invite from a running node, as `POST /v1/invites` does.
  * @param label gives the invite's key, so it must be unique
  */
 export function askForInvite(

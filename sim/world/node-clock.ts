@@ -1,6 +1,6 @@
 import type { Clock } from '../scenario/scenario.js'
 
-/** The true time at virtual time 0, in ms since 1970: the start of the year 2030. */
+/** The true time at virtual time 0, as Unix time in ms: the start of the year 2030. */
 export const TRUE_TIME_START_MS = 1_893_456_000_000
 
 /**
@@ -27,7 +27,7 @@ export class NodeClock {
     return this.#localUs(trueUs) / 1000
   }
 
-  /** The wall clock's reading, in ms since 1970, at virtual time `trueUs`. */
+  /** The wall clock's reading, as Unix time in ms, at virtual time `trueUs`. */
   wallMs(trueUs: number): number {
     return TRUE_TIME_START_MS + trueUs / 1000 + this.wallErrorMs
   }

@@ -2,9 +2,7 @@ import type { Scheduler } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { NodeClock } from './node-clock.js'
 
-/**
- * On a slow machine, each turn (a pass of the node's main loop) takes this many µs, multiplied by `Machine.slowness`.
- */
+/** On a slow machine, each turn takes this many µs, multiplied by `Machine.slowness`. */
 const TURN_COST_US = 50
 /**
  * When a turn ends, the node's next deadline should be in the future. If more than this many turns in a row leave it in

@@ -50,7 +50,7 @@ export class Stranger {
     }
   }
 
-  /** Whether the stranger is still connected to the node that it reached last. */
+  /** Whether the peer is still connected to the node that it reached last. */
   get isConnected(): boolean {
     return this.#to !== undefined && this.#transport.isConnected(this.#to)
   }
@@ -84,7 +84,7 @@ export class Stranger {
   }
 
   /**
-   * Sends a handshake that pretends to come from a node of the cluster. A stranger can know the cluster id, because
+   * Sends a handshake that pretends to come from a node of the cluster. A non-member can know the cluster id, because
    * every handshake contains it.
    */
   greet(more: Partial<Hello> = {}): void {
@@ -105,7 +105,7 @@ export class Stranger {
     })
   }
 
-  /** Ends the stranger's process. Its connections are closed. */
+  /** Ends the peer's process. Its connections are closed. */
   leave(): void {
     this.#transport.kill()
   }

@@ -51,8 +51,8 @@ interface Process {
 }
 
 /**
- * Shows what no report does: whether the node's replica of the system partition has its state. Also true if it has no
- * such replica.
+ * A `NodeDriver` that also exposes whether the node's replica of the system partition has its state. That is also true
+ * if the node has no such replica.
  */
 export class SimulatedDriver extends NodeDriver {
   get hasWholeMapReplica(): boolean {
@@ -81,7 +81,7 @@ export class VirtualNode implements Machine {
   knownClusterVersion: number | undefined
   /** The invite that the next process is started with (`invites.ts`). */
   invite: NodeOptions['invite']
-  /** See `World.startWithoutCopies`. */
+  /** Whether the node is a member without replicas (`World.startWithoutCopies`). */
   hasNoCopies = false
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
@@ -100,13 +100,13 @@ export class VirtualNode implements Machine {
   /** Whether the machine is permanently lost, so that the node cannot be started any more. */
   isGone = false
   /**
-   * Whether operators have asked for the node's revocation. Once that has happened the node `isGone`, although its
-   * process may go on.
+   * Whether operators have requested the node's revocation. Once that has happened the node `isGone`, although its
+   * process may keep running.
    */
   isStolen = false
   /** Whether the node has left its cluster and holds no data any more. */
   hasDeparted = false
-  /** What it tells members that ask for its Redis connections. */
+  /** The Redis connections that the node reports to other members. */
   namedClients: readonly NamedClient[] = []
   /** Incremented whenever a process starts or ends, so that each process has its own number. */
   processNumber = 0
@@ -308,7 +308,7 @@ export class VirtualNode implements Machine {
   }
 
   /**
-   * Crashes the process after `count` more effects (such as disk writes, frames or answers). `loses` decides which
+   * Crashes the process after `count` more effects (such as disk writes, frames or responses). `loses` decides which
    * unflushed writes are lost.
    */
   limitEffects(count: number, loses: CrashLoss): void {
@@ -361,8 +361,8 @@ export class VirtualNode implements Machine {
   }
 
   /**
-   * A linearizable `get` as the Redis port does it: by `NodeApi.getNearby`, here together with other keys, and the
-   * usual way if that leaves it out.
+   * A linearizable `get` as the Redis port does it: by `NodeApi.getNearby`, here together with other keys, and by the
+   * normal path if that omits the key.
    */
   getNearby(keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, answer: AnswerCallback): boolean {
     const running = this.#process
@@ -401,8 +401,8 @@ export class VirtualNode implements Machine {
   }
 
   /**
-   * The store as a client of the running process has it, or undefined if the node is not open. Each answer and each
-   * event is an effect.
+   * The running process's store API for clients, or undefined if the node is not open. Each response and each event
+   * counts against the `EffectBudget`.
    */
   get clientStore(): StoreApi | undefined {
     const running = this.#process

@@ -20,9 +20,6 @@ export interface Watcher {
   sent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void
   /** A frame has reached the node. */
   delivered(atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void
-  /**
-   * A turn (a pass of the node's main loop) has ended. `reports` is a function, because creating the reports is
-   * expensive.
-   */
+  /** A turn has ended. `reports` is a function, because creating the reports is expensive. */
   turned(atUs: number, node: string, reports: () => readonly PartitionReport[]): void
 }

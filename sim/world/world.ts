@@ -30,10 +30,7 @@ import type { Watcher } from './watcher.js'
 
 export { VirtualNode } from './virtual-node.js'
 
-/**
- * A turn (a pass of a node's main loop) begins this many µs after it was requested. It also handles the inputs that
- * arrive in the meantime.
- */
+/** A turn begins this many µs after it was requested. It also handles the inputs that arrive in the meantime. */
 const TURN_US = 20
 /** A flush of a slow disk takes at most this many µs. To simulate a longer flush, stall the disk. */
 const FLUSH_US_MAX = 2_000_000
@@ -64,12 +61,13 @@ export interface WorldOptions {
 }
 
 /**
- * What the next release will know. It has no new commands here, so it shows only how the cluster version is agreed on.
+ * The cluster version of a simulated next release. It has no new commands here, so it shows only how the cluster
+ * version is agreed on.
  */
 export const NEXT_CLUSTER_VERSION = CLUSTER_VERSION_KNOWN + 1
 
 /**
- * Runs whole nodes with their production code. Only the clocks, the disks and the network are virtual. The seed
+ * Runs complete nodes with their production code. Only the clocks, the disks and the network are virtual. The seed
  * determines the whole run.
  */
 export class World {
@@ -87,7 +85,7 @@ export class World {
    * node can tell the copy from the original any more (see the method `copy`).
    */
   readonly #copyEnds: Array<() => void> = []
-  /** The members without copies that are running or starting. They are not in `nodes`. */
+  /** The members without replicas that are running or starting. They are not in `nodes`. */
   readonly withoutCopies = new Set<VirtualNode>()
   /** Called when a process has ended for any reason. */
   onEnd: (node: VirtualNode) => void = () => {}
@@ -129,7 +127,7 @@ export class World {
   }
 
   /**
-   * Reports all later events to a watcher, except those of copies and strangers (peers that are not simulated nodes),
+   * Reports all later events to a watcher, except those of cloned nodes and of peers that are not simulated nodes,
    * which may break any rule.
    */
   watch(watcher: Watcher): void {
@@ -284,7 +282,7 @@ export class World {
   }
 
   /**
-   * Starts a member without copies, which joins at the addresses of all nodes. Its name gives its peer id, so it must
+   * Starts a member without replicas, which joins at the addresses of all nodes. Its name gives its peer id, so it must
    * be unique. Watchers do not see it.
    * @param prepare may change the node before it starts
    */
@@ -313,7 +311,7 @@ export class World {
     return node
   }
 
-  /** Ends the process of a member without copies, which never returns. */
+  /** Ends the process of a member without replicas, which never returns. */
   endWithoutCopies(node: VirtualNode): void {
     node.end()
     if (this.withoutCopies.delete(node)) this.onEnd(node)
@@ -391,7 +389,7 @@ export class World {
 
   /**
    * Gives a node a new address, as if a router had reassigned it or the node had moved to another network. Its
-   * connections die silently, and nothing answers at the old address.
+   * connections die silently, and nothing responds at the old address.
    */
   readdress(name: string): void {
     const node = this.node(name)
@@ -416,7 +414,7 @@ export class World {
     return node
   }
 
-  /** The nodes with a running process, except revoked ones that go on. */
+  /** The nodes with a running process, except revoked ones that keep running. */
   running(): VirtualNode[] {
     return [...this.nodes.values()].filter((node) => node.driver !== undefined && !node.isGone)
   }
@@ -470,7 +468,7 @@ export class World {
     return undefined
   }
 
-  /** Sets a key through a node and waits for the answer. */
+  /** Sets a key through a node and waits for the response. */
   async set(through: string, key: string, value: string, timeoutMs = 5000): Promise<KvAnswer> {
     return await this.#ask(through, (node, answer) =>
       node.write({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) }, { timeoutMs }, answer)

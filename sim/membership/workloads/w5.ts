@@ -13,7 +13,10 @@ const SIZES = [8, 40, 128, 512]
  * each cluster size in `SIZES`, if probe targets are random.
  */
 const ROUNDS = [1.47, 1.55, 1.56, 1.58]
-/** Likewise for result (b): the time from the crash until that probe begins, in probe periods. */
+/**
+ * The expected result (b) for each cluster size: the time from a crash until the first probe of the crashed member, in
+ * probe periods.
+ */
 const WAITS = [0.89, 0.97, 0.98, 1.0]
 /** Crashes per size, each at its own random time. */
 const CRASHES = 4000

@@ -18,7 +18,7 @@ const PUBLISHED_SIZES: ReadonlyMap<number, number> = new Map([
 const SEED_ALONE_MS = 10_000
 const LIMIT_MS = 200_000
 const CHECK_EVERY_MS = 100
-/** Once a second, as in the Rapid paper, each member is asked what cluster size it sees. */
+/** The interval at which each member's view of the cluster size is sampled: once a second, as in the Rapid paper. */
 const SAMPLE_MS = 1000
 
 /** Starts a cluster: one member is running, and then all others start at the same time and know only that member. */

@@ -7,7 +7,7 @@ const NOT_LOST = 'a value with a good copy is not lost'
 const REPAIRS = 'src/node/repair/repairs.ts'
 const HASH = { ...KIND, breaks: EQUAL, file: 'src/node/scrub/bucket-hash.ts' }
 
-/** Bugs in how damage is found and repaired, and how the last good copy is kept. */
+/** Bugs in how damage is found and repaired, and how the last good replica is kept. */
 export const damageMutants: readonly Mutant[] = [
   {
     ...KIND,

@@ -4,7 +4,7 @@ const KIND = { area: 'membership', scenarioKind: 'deploys', scenario: 'deploy-wh
 const SAFE = 'when a new node is ready, any one node may be stopped for good'
 const CHECKER = 'src/node/coordinator/join-readiness-checker.ts'
 
-/** Bugs in what a new node waits for, and in the removal of replaced members. */
+/** Bugs in the readiness conditions of a new node, and in the removal of replaced members. */
 export const deployMutants: readonly Mutant[] = [
   {
     ...KIND,

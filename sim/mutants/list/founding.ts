@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.js'
 const CORE = 'src/core/cluster-map/founding-expected.ts'
 const common = { area: 'map', scenarioKind: 'expect', seedsMax: 100 } as const
 
-/** Bugs in how nodes that start alike found their cluster. */
+/** Bugs in how identically configured nodes bootstrap their cluster. */
 export const foundingMutants: readonly Mutant[] = [
   {
     ...common,

@@ -74,7 +74,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...determinismMutants
 ]
 
-/** The classic mistakes of `docs/internals/measured.md`, "What random faults miss". */
+/** The classic mistakes of `docs/internals/measurements.md`, "Coverage of random faults". */
 export const CLASSIC_MUTANT_IDS: readonly string[] = [
   'duplicate-vote-counted',
   'minority-elects',

@@ -14,7 +14,9 @@ const mutant = (id: string, scenario: string, about: string, file: string, find:
   replace
 })
 
-/** Each needs damage in the same value on several replicas. */
+/**
+ * Bugs that lose the last good replica of a value. Detecting them takes damage to the same value on several replicas.
+ */
 export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'removal-without-a-whole-copy',

@@ -2,9 +2,8 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * Lease bugs, planted to test whether the simulator finds them. While a master holds a lease, it answers
- * reads without asking its slaves. The lease rests on their promises not to elect another master for some
- * time.
+ * Lease bugs, planted to test whether the simulator finds them. While a master holds a lease, it serves reads without
+ * contacting its slaves. The lease rests on their promises not to elect another master for some time.
  */
 export const leaseMutants: readonly Mutant[] = [
   {

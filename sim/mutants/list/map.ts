@@ -1,8 +1,8 @@
 import type { Mutant } from '../mutant.js'
 
 /**
- * Bugs in the founding (bootstrap) of a cluster, and in the cluster map (the replicated list of members and
- * partitions). They are planted in the code to test whether the simulator finds them.
+ * Bugs in the bootstrap of a cluster, and in the cluster map (the replicated list of members and partitions). They are
+ * planted in the code to test whether the simulator finds them.
  */
 export const mapMutants: readonly Mutant[] = [
   {

@@ -9,7 +9,7 @@ const COMMON = {
   liveness: true
 } as const
 
-/** Bugs that keep a second cluster silent. They are planted to test whether the simulator finds them. */
+/** Bugs that leave a second cluster unreported. They are planted to test whether the simulator finds them. */
 export const otherClusterMutants: readonly Mutant[] = [
   {
     ...COMMON,

@@ -2,8 +2,8 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * Bugs in forwarding requests to masters, and in the answers to clients. They are planted to test whether the simulator
- * finds them.
+ * Bugs in forwarding requests to masters, and in the responses to clients. They are planted to test whether the
+ * simulator finds them.
  */
 export const routingMutants: readonly Mutant[] = [
   {

@@ -17,7 +17,7 @@ const mutant = (id: string, about: string, breaks: string, file: string, find: s
   replace
 })
 
-/** One that whole clusters must show, with `--segments`. */
+/** Defines a mutant that the cluster simulation must detect, with `--segments`. */
 const inCluster = (id: string, about: string, breaks: string, file: string, find: string, replace: string): Mutant => ({
   id,
   area: 'storage',

@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.js'
 
 /**
  * Bugs that are planted in the session code to test whether the simulator finds them. A session is a partition's record
- * of the writes that came through one node, and ensures that a repeated write is applied only once. Its floor is the
+ * of the writes that came through one node, and ensures that a retried write is applied only once. Its floor is the
  * lowest sequence number for which it knows whether the write was applied. A node's generation counts the starts of its
  * process.
  */

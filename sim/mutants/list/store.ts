@@ -9,8 +9,8 @@ const RESTORE = {
 } as const
 
 /**
- * Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the promise of `STORE_PROMISES` that
- * must fire.
+ * Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the guarantee in `STORE_PROMISES`
+ * that must fire.
  */
 export const storeMutants: readonly Mutant[] = [
   {

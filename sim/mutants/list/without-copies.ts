@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.js'
 
 const KIND = { area: 'sessions', scenarioKind: 'no-copies' } as const
 
-/** Bugs in how members without copies are kept out of the cluster's state, and how their sessions are forgotten. */
+/** Bugs in how members without replicas are kept out of the cluster's state, and how their sessions are forgotten. */
 export const withoutCopiesMutants: readonly Mutant[] = [
   {
     ...KIND,

@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in how copies are spread over zones, and in what nodes say about that. */
+/** Bugs in how replicas are spread over zones, and in how nodes report the spread. */
 export const zoneMutants: readonly Mutant[] = [
   {
     id: 'balance-ignores-zones',

@@ -1,5 +1,5 @@
 about: |-
-  Given members without copies whose answers are lost, while their requests have long timeouts,
+  Given members without replicas whose responses are lost, while their requests have long timeouts,
   when the partition forgets their sessions before they send their writes again,
   then no write is applied twice.
 nodes: 1

@@ -1,7 +1,7 @@
 about: |-
-  Given a master that has just verified its copy to remove node3, and whose copy is damaged afterwards,
+  Given a master that has just verified its replica to remove node3, and whose replica is damaged afterwards,
   when node2 is to be removed too,
-  then the master verifies its copy again, and repairs the value first.
+  then the master verifies its replica again, and repairs the value first.
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 duration: 8s
 steps:

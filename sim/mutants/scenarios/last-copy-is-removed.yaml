@@ -1,7 +1,7 @@
 about: |-
-  Given a value whose last good copy is on node3,
+  Given a value whose last good replica is on node3,
   when the group is reduced to the other two nodes,
-  then that copy is deleted only after the value was repaired.
+  then that replica is deleted only after the value was repaired.
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 duration: 8s
 steps:

@@ -1,5 +1,5 @@
 about: |-
-  Given a value whose last good copy is on node3, which is down,
+  Given a value whose last good replica is on node3, which is down,
   when the other two nodes restart, and the group is reduced to them,
   then they wait for node3, although their new processes have never heard of it.
 tuning: {value-cache: 0B, lazy-flush: 1ms}

@@ -1,5 +1,5 @@
 about: |-
-  Given a value in the last quarter of the buckets, whose last good copy is on a node that is away,
+  Given a value in the last quarter of the buckets, whose last good replica is on a node that is away,
   when four partitions merge into one and split into two before that node is back,
   then it keeps the value until a snapshot has replaced it.
 partitions: 4

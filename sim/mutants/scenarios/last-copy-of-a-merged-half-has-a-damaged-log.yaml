@@ -1,5 +1,5 @@
 about: |-
-  Given a value in the right half, whose last good copy is on a node that has missed the merge,
+  Given a value in the right half, whose last good replica is on a node that has missed the merge,
   when that node comes back with a damaged log of that half,
   then it keeps the half's records until a snapshot has replaced them.
 partitions: 2

@@ -1,7 +1,7 @@
 about: |-
-  Given copies that the configuration file places, and a slave that is lost for good,
+  Given replicas that the configuration file places, and a slave that is lost permanently,
   when a plan for fewer partitions waits for it after everything else has healed,
-  then the plan says so, and is given up after its time limit.
+  then the plan says so, and is aborted after its time limit.
 partitions: 4
 tuning: {plan-patience: 25s}
 steps:

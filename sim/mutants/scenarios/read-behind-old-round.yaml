@@ -1,7 +1,7 @@
 about: |-
-  Given a master whose slow clock sends one heartbeat a second, and slaves that have all answered its last heartbeat,
+  Given a master whose slow clock sends one heartbeat a second, and slaves that have all acknowledged its last heartbeat,
   when its connections break, the others elect another master and write before its next heartbeat, and a client reads through it,
-  then that old heartbeat round confirms nothing: it does not answer with its old value.
+  then that old heartbeat round confirms nothing: it does not respond with its old value.
 tuning: {heartbeat: 100ms, election-timeout-min: 1s, election-timeout-max: 2s}
 network: {cut-noticed: 20ms}
 clocks: {node1: {drift: -900000ppm}}

@@ -1,7 +1,7 @@
 about: |-
   Given a master with a slow clock in a cluster of five, cut off together with one slave,
   when the other three have a new master and a newer value, and a client reads through the old master,
-  then the answer of its only slave confirms nothing: it does not answer with its old value.
+  then the response of its only slave confirms nothing: it does not respond with its old value.
 nodes: 5
 network: {cut-noticed: 30s}
 clocks: {node1: {drift: -700000ppm}}

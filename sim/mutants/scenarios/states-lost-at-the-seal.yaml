@@ -12,7 +12,7 @@ steps:
   - {at: 2100ms, get: {key: b, through: node2, consistency: local}}
   - {at: 2100ms, get: {key: b, through: node3, consistency: local}}
   - {at: 4s, scale: 1}
-  # No earlier: the coordinator does not seal a partition whose copies it knows to be incomplete.
+  # No earlier: the coordinator does not seal a partition whose replicas it knows to be incomplete.
   - {on: map-seal-appended, get: {key: b, through: node2, consistency: local}}
   - {on: map-seal-appended, get: {key: b, through: node3, consistency: local}}
   - {on: absorb-applied, crash: {node: it, restart: 12s}}

@@ -1,7 +1,7 @@
 about: |-
   Given six nodes in three zones, of which node5 is down but expected back,
   when node3 leaves,
-  then its copies go to node4, the other node of its zone.
+  then its replicas go to node4, the other node of its zone.
 nodes: 6
 partitions: 4
 replicas: 3

@@ -24,7 +24,7 @@ const BAR = OPERATION_LINE - 2
 /** Bars that are closer than this many pixels are drawn as one. */
 const COALESCED_PX = 1
 
-/** Draws the operations of each key as intervals from the call to the answer. */
+/** Draws the operations of each key as intervals from the call to the response. */
 export function drawKeys(scene: KeysScene): void {
   const { surface, model, view, rows } = scene
   const first = rows.rows.findIndex(({ y, height }) => y + height >= surface.scrollTop)
@@ -132,7 +132,7 @@ function drawOperation(
   surface.addBox(x0, y, x0 + width, y + BAR, id)
 }
 
-/** Outlines an operation's bar. If the operation was never answered, the right end is left open. */
+/** Outlines an operation's bar. If the operation got no response, the right end is left open. */
 function drawOutline(context: CanvasRenderingContext2D, x0: number, y: number, width: number, isOpen: boolean): void {
   context.lineWidth = 1
   context.setLineDash(isOpen ? [3, 2] : [])

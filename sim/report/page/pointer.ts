@@ -2,7 +2,7 @@ import { showTip } from './tooltip.js'
 import type { Hit, Surface } from './surface.js'
 import type { View } from './view.js'
 
-/** What the pointer handlers of a `Surface` (one canvas of the page) need from the page. */
+/** The callbacks and state that the pointer handlers of a `Surface` (one canvas of the page) use. */
 export interface PointerHost {
   readonly view: View
   describe(hit: Hit): string

@@ -18,7 +18,7 @@ export interface NodeRows {
   readonly bottom: readonly number[]
   readonly bands: readonly BandRow[]
   readonly bandHeight: number
-  /** By `node * 65536 + partition`. */
+  /** The y coordinate of each replica's row, indexed by `node * 65536 + partition`. */
   readonly bandY: ReadonlyMap<number, number>
   readonly height: number
 }
@@ -107,7 +107,7 @@ export const OPERATION_LINE = 15
 const KEY_GAP = 5
 /** Maximum number of lines for one key; further simultaneous operations share the last line. */
 const LINES_MAX = 20
-/** Drawn length of an operation without an answer, µs. */
+/** Drawn length of an operation without a response, µs. */
 const OPEN_US = 300_000
 
 /**

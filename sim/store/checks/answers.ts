@@ -13,7 +13,8 @@ import { checkPrefixCleared, checkWrites } from './writes.js'
 import type { Placed } from './writes.js'
 
 /**
- * Checks all answers against the model, in the order of their times, because each raises the floor for later requests.
+ * Checks all responses against the model in time order, because each response limits how old a state later requests may
+ * see.
  */
 export function checkAnswers(
   given: Omit<Evidence, 'floors'>,

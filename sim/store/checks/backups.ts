@@ -15,7 +15,7 @@ const describeCollection = ({ type, pairs, lastId }: Content): unknown => [
   type === 'hash' || type === 'set' ? pairs.toSorted(([a], [b]) => (a < b ? -1 : 1)) : pairs
 ]
 
-/** A text for each key. The parts of a collection are joined. */
+/** A text for each key. The parts of a collection are concatenated. */
 function describeKeys(keys: readonly SavedKey[]): string[] {
   let content: Content | undefined
   return keys.flatMap((saved) => {
@@ -29,7 +29,7 @@ function describeKeys(keys: readonly SavedKey[]): string[] {
 
 /**
  * An export has exactly the keys that were visible after the log entry that it names, in order, and is no older than
- * any earlier answer.
+ * any earlier response.
  */
 export function checkExport(
   { model, floors, report, totals }: Evidence,
@@ -69,8 +69,8 @@ export function checkExport(
 }
 
 /**
- * What is read back after a restore has the bytes of the backup, part for part, as `gokeydb restore` demands. A key may
- * be missing only if it has expired, or if all databases were cleared meanwhile.
+ * The data read back after a restore has the bytes of the backup, part for part, as `gokeydb restore` demands. A key
+ * may be missing only if it has expired, or if all databases were cleared meanwhile.
  */
 export function checkRestore(
   { model, report, totals }: Evidence,

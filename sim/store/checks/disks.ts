@@ -1,6 +1,6 @@
 /**
- * Compares what replicas have on their disks with the model at their applied indexes. What equals the model also equals
- * the other replicas.
+ * Compares what replicas have on their disks with the model at their applied indexes. Replicas that equal the model
+ * also equal each other.
  */
 import { DecodeError, toPartitionId } from '../../../src/base/index.js'
 import type { Slice } from '../../../src/base/index.js'
@@ -43,7 +43,7 @@ interface Sample {
 
 const STATE_PREFIX = replicaStateKey(toPartitionId(0))[0] ?? 0
 
-/** The replicas of a disk that have a whole state, except those for which `isKnown` is true. */
+/** The replicas of a disk that have a complete state, except those for which `isKnown` is true. */
 export function replicasOf(
   { name, disk }: VirtualNode,
   atUs: number,
@@ -168,7 +168,10 @@ function difference(
   return model.blocks.length + model.programs.length === 0 ? undefined : orderProblem(records)
 }
 
-/** The order by expiry names exactly the records that expire. Blocks derive its entries in a way of their own. */
+/**
+ * Checks that the expiry index lists exactly the records that expire. Blocks derive their index entries by separate
+ * code.
+ */
 function orderProblem(records: readonly DiskEntry[]): string | undefined {
   const [named, expiring] = [new Set<string>(), new Set<string>()]
   for (const record of records) {

@@ -5,15 +5,15 @@ import type { Floors } from './floors.js'
 
 export type StorePromise = keyof typeof STORE_PROMISES
 
-/** Reports that a promise of the store was broken at a virtual time, in µs. */
+/** Reports that a guarantee of the store was violated at a virtual time, in µs. */
 export type Report = (promise: StorePromise, atUs: number, text: string) => void
 
-/** What the checks of answers share. */
+/** The context shared by all checks of responses. */
 export interface Evidence {
   readonly model: Model
   readonly floors: Floors
   readonly report: Report
   readonly totals: Totals
-  /** Whether a request that was sent at `calledUs` must no longer see a key with this end, by the true time. */
+  /** Whether a request that was sent at `calledUs` must no longer see a key with this expiry time, by the true time. */
   readonly isOverdue: (request: 'read' | 'scan', expiresAtMs: number | undefined, calledUs: number) => boolean
 }

@@ -1,13 +1,13 @@
 /**
- * What clients have seen of each bucket, and when. A linearizable request must not see less than what any answer showed
- * before the request was sent. The checks take the answers in the order of their times, and give each read the earliest
- * step that explains it. As the order of the writes is known, this finds a valid order whenever there is one, without a
- * search.
+ * Tracks the newest model step of each bucket that clients have seen, over time. A linearizable request must not see an
+ * older state than any response showed before the request was sent. The checks take the responses in the order of their
+ * times, and give each read the earliest step that explains it. As the order of the writes is known, this finds a valid
+ * order whenever there is one, without a search.
  */
 export class Floors {
   readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()
 
-  /** An answer at `atUs` has shown the bucket as it was after `step`. Times must not fall from call to call. */
+  /** A response at `atUs` has shown the bucket as it was after `step`. Times must not fall from call to call. */
   raise(bucket: number, step: number, atUs: number): void {
     const seen = this.#byBucket.get(bucket)
     if (seen === undefined) this.#byBucket.set(bucket, [{ atUs, step }])

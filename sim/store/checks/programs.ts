@@ -1,4 +1,4 @@
-/** Pairs the programs in the logs with the clients' calls, and checks the answers of those that are not logged. */
+/** Pairs the programs in the logs with the clients' calls, and checks the responses of those that are not logged. */
 import { isDeepStrictEqual } from 'node:util'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { ProgramCall } from '../clients.js'
@@ -14,7 +14,7 @@ import type { Placed } from './writes.js'
 const hasTimedOut = ({ request, answer }: ProgramCall): boolean =>
   !isMarked(request.steps) && answer?.kind === 'ran' && answer.replies[0] === '*-1\r\n'
 
-/** Whether no log has the answer. */
+/** Whether the call leaves no log entry: it is a read, or has timed out. */
 export const isUnlogged = (call: ProgramCall): boolean => call.request.isRead || hasTimedOut(call)
 
 function fits({ answer, returnedUs }: ProgramCall, { loggedUs, revision, output }: AppliedProgram): boolean {
@@ -23,8 +23,8 @@ function fits({ answer, returnedUs }: ProgramCall, { loggedUs, revision, output 
 }
 
 /**
- * Each answer has a logged program of its own, and each logged program has a call of its own that was answered so, or
- * whose outcome is unknown. As the model has run them all, no element is lost or taken twice.
+ * Checks that each response matches a distinct logged program, and that each logged program matches a distinct call
+ * with that response or an unknown outcome. As the model has run them all, no element is lost or popped twice.
  */
 export function checkPrograms(
   { model, report, totals }: Evidence,
@@ -33,7 +33,7 @@ export function checkPrograms(
 ): void {
   for (const { loggedUs, text } of model.programProblems) report('program', loggedUs, text)
   const owners = new Map<AppliedProgram, ProgramCall>()
-  /** Finds a program for the call, if need be by giving another call another one. */
+  /** Matches the call with a logged program, reassigning other calls if necessary (bipartite matching). */
   const place = (call: ProgramCall, tried = new Set<AppliedProgram>()): boolean =>
     model.programs.some((program) => {
       if (!program.calls.includes(call) || tried.has(program) || !fits(call, program)) return false
@@ -68,7 +68,7 @@ export function checkPrograms(
   }
 }
 
-/** A step that `WATCH` lets run has found no version of its key that is newer than the read. */
+/** Checks that a step guarded by `WATCH` ran only if its key had not changed since the read. */
 export function checkWatched({ model, report, totals }: Evidence): void {
   for (const {
     calls: [call],
@@ -88,7 +88,10 @@ export function checkWatched({ model, report, totals }: Evidence): void {
     }
 }
 
-/** A read, or a wait that has found nothing, must fit one step between call and answer, at the answer's revision. */
+/**
+ * A read, or a blocking command that timed out, must match one model step between call and response, at the response's
+ * revision.
+ */
 export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evidence, call: ProgramCall): void {
   const { request, answer, calledUs, returnedUs } = call
   if (answer?.kind !== 'ran') return
@@ -119,7 +122,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
   }
   const isLate = (): boolean =>
     isMarked(request.steps) && seen.some((item) => !item?.isEnded && isOverdue('read', item?.expiresAtMs, calledUs))
-  // A reply may be the same before and after the end of a key.
+  // A reply may be the same before and after a key expires.
   const inTime = steps.find((step) => explains(step) && !isLate())
   const found = inTime ?? steps.find(explains)
   if (found === undefined)
@@ -133,7 +136,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
   if (inTime === undefined) report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
 }
 
-/** A blocking command that waits, although it would get an element now. */
+/** Finds a missed wake-up: a blocking command that still waits although an element is available. */
 export function sleeperProblem(model: Model, waiting: readonly ProgramCall[]): string | undefined {
   const sleeper = waiting.find(({ request }) => {
     const [reply] = runSteps(request, (key) => model.timelines.find(request.database, key)?.now, 0).replies
@@ -143,8 +146,8 @@ export function sleeperProblem(model: Model, waiting: readonly ProgramCall[]): s
 }
 
 /**
- * A blocking pop that has left too few elements for the older ones, which were served later. Those that were woken
- * together may run in any order after a failover.
+ * Finds a blocking pop that overtook older ones and left too few elements for them. Pops that were woken together may
+ * run in any order after a failover.
  * @param pops in the order of their calls. Each names one list
  */
 export function overtakingProblem(

@@ -1,6 +1,6 @@
 /**
- * Promises that are checked from the clients' answers alone, without the model. They would notice a mistake that the
- * store and the model share.
+ * Guarantees that are checked from the clients' responses alone, without the model. They would notice a mistake that
+ * the store and the model share.
  */
 import { nameOf, show, textOf } from '../text.js'
 import type { Counter } from '../workloads/counters.js'
@@ -20,8 +20,8 @@ export function counterProblem(
 }
 
 /**
- * Tokens and writes are revisions of one bucket, so they show the order in which the locks were taken and the writes
- * were applied.
+ * Fencing tokens and writes are revisions of one bucket, so they show the order in which the locks were taken and the
+ * writes were applied.
  */
 export function fencingProblem({ key, tokens, writes }: Lock): string | undefined {
   for (const { token, revision } of writes) {

@@ -1,4 +1,4 @@
-/** Checks transactions that only read: all their keys must be as they were after one step between call and answer. */
+/** Checks transactions that only read: all their keys must be as they were after one step between call and response. */
 import { describeCall } from '../clients.js'
 import type { TransactionCall } from '../clients.js'
 import { evaluate } from '../model/evaluate.js'
@@ -25,8 +25,8 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
     request.operations.filter((_, at) => results[at]?.kind === 'missing').map(({ key }) => textOf(key))
   )
   /**
-   * `adapt` changes what the read finds. The answer's revision is that of the partition, which the keys' own revisions
-   * only bound from below.
+   * `adapt` changes what the read finds. The response's revision is that of the partition, which the keys' own
+   * revisions only bound from below.
    */
   const explains = (step: number, adapt: (item: Item, key: string) => Item = (item) => item): boolean => {
     const find = (key: string): Item | undefined => {
@@ -45,7 +45,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
     ...item,
     isEnded: item.expiresAtMs !== undefined && missing.has(key)
   })
-  // A local read also hides the keys that have ended by its node's own estimate.
+  // A local read also hides the keys that have expired by its node's own estimate.
   const hiddenLocally = (item: Item, key: string): Item => (item.isEnded ? item : endedIfMissing(item, key))
   const step = steps.find((each) => (isLocal ? explains(each, hiddenLocally) : explains(each)))
   if (step === undefined) {

@@ -1,4 +1,4 @@
-/** Checks pages, whole scans and counts against the model. */
+/** Checks pages, complete scans and counts against the model. */
 import type { ScannedKey, ScanRequest } from '../../../src/ports/index.js'
 import { describeCall } from '../clients.js'
 import type { CountCall, ScanCall } from '../clients.js'
@@ -28,7 +28,10 @@ const isSame = (
   type === listed(item).type &&
   (value && textOf(value)) === (withValues ? listed(item).value : undefined)
 
-/** Every key of a page was visible, just so, at some point between the page's call and its answer. */
+/**
+ * Checks that every key of a page was visible, exactly as returned, at some point between the page's call and its
+ * response.
+ */
 export function checkPage({ model, floors, report, isOverdue }: Evidence, call: ScanCall): void {
   const { request, calledUs, returnedUs } = call
   if (keysOf(call).length > request.limit)
@@ -53,7 +56,7 @@ export function checkPage({ model, floors, report, isOverdue }: Evidence, call: 
 }
 
 /**
- * The keys come in order, and none is left out that was visible from the first call to the last answer. To be called
+ * The keys come in order, and none is left out that was visible from the first call to the last response. To be called
  * after all `checkPage`.
  */
 export function checkScan({ model, floors, report, totals }: Evidence, { request, pages, isComplete }: Scan): void {
@@ -120,7 +123,7 @@ export function checkCount({ model, floors, report, totals }: Evidence, call: Co
     ...model.reslicedUs,
     ...model.clears.filter(({ emptied }) => emptied.includes(0)).map(({ loggedUs }) => loggedUs)
   ]
-  // The model does not know the bytes of collections' trees. The promise `trees` checks their count on the disks.
+  // The model does not know the bytes of collections' trees. The guarantee `trees` checks their count on the disks.
   const hasTrees = model.changes.some((change) => change.database === database && change.type !== undefined)
   const fields =
     hasTrees || (database === 0 && dividedUs.some((atUs) => atUs <= returnedUs))

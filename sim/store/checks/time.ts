@@ -1,4 +1,4 @@
-/** Holds the logged time against the true time, which only the simulator knows. */
+/** Checks the logged time against the true time, which only the simulator knows. */
 import type { Scenario } from '../../scenario/index.js'
 import { describeCall } from '../clients.js'
 import type { StoreClients } from '../clients.js'
@@ -13,7 +13,7 @@ import type { Evidence, Report } from './evidence.js'
 export const READ_LATE_MS_MAX = 50
 export const SCAN_LATE_MS_MAX = 2000
 
-/** Rounding, and the changes of a clock that a node takes for noise. */
+/** The tolerated error with exact clocks, in ms. Covers rounding, and clock changes that a node treats as noise. */
 const EXACT_ERROR_MS = 5
 /**
  * A clock that is read over a link is off by up to half the longest round trip that counts, and agreeing clocks by 250
@@ -22,9 +22,11 @@ const EXACT_ERROR_MS = 5
 const READING_ERROR_MS = 1000 + 250
 /** A node does not notice a jump of its monotonic clock up to this many ms. */
 const UNNOTICED_JUMP_MS = 250
-/** A drifting clock carries an estimate on for as long as the faults last, and at most this many µs more. */
+/**
+ * A node extrapolates its time estimate with a drifting clock while the faults last, and for at most this many µs more.
+ */
 const RECONNECT_US = 20_000_000
-/** The workloads' keys end within seconds, or after a day. */
+/** The threshold for expiring soon, in ms. The workloads' keys expire either within seconds or after a day. */
 const SOON_MS = 3_600_000
 
 /**
@@ -59,8 +61,8 @@ export class TimeRules {
   }
 
   /**
-   * A read has the master log the time, or fails. A scan does not, and without a master nothing expires, so it is only
-   * late in a calm cluster.
+   * A read makes the master log the time, or fails. A scan does not, and nothing expires without a master, so scans are
+   * checked for overdue keys only in a healthy cluster.
    */
   readonly isOverdue: Evidence['isOverdue'] = (request, expiresAtMs, calledUs) => {
     if (expiresAtMs === undefined || (request === 'scan' && expiresAtMs < trueWallMs(this.#calmUs))) return false
@@ -74,7 +76,8 @@ export class TimeRules {
   }
 
   /**
-   * No key ends early: no log's time is ahead of the true time, and no time to live counts from before its call.
+   * Checks that no key expires early: no log's time is ahead of the true time, and no time to live counts from before
+   * its call.
    * @param untilUs from this virtual time on, all wall clocks may be wrong
    */
   check(model: Model, clients: StoreClients, report: Report, untilUs: number): void {

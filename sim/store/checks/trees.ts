@@ -10,10 +10,10 @@ import type { Totals } from '../totals.js'
 
 const ID_BYTES = 10
 
-/** One database in one bucket. */
+/** The collection trees of one database in one bucket. */
 interface Forest {
   readonly roots: Array<{ readonly key: string; readonly bytes: Buffer; readonly content: Content | undefined }>
-  /** By id. The walk takes out those that it reaches. */
+  /** The tree records, by id. The walk removes each record that it reaches. */
   readonly records: Map<string, Buffer>
   treeBytes: number
 }

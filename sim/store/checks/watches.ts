@@ -25,7 +25,7 @@ interface Lane {
   readonly changes: Change[]
 }
 
-/** How far a watcher has come. */
+/** A watcher's position in the expected changes. */
 interface Progress {
   /**
    * For each lane, the indexes that may be that of its next change. Where a watch began is not known exactly, until its
@@ -82,14 +82,14 @@ const isSame = (given: KeyChange, change: Change): boolean =>
   given.type === change.type &&
   textOf(given.key) === change.key
 
-/** Follows the events of one watcher. Each method returns what is wrong, or undefined. */
+/** Checks the events of one watcher. Each method returns a violation, or undefined. */
 class Follower {
   readonly #model: Model
   readonly #request: WatchRequest
   readonly #hasDamage: boolean
   readonly #lanes: ReadonlyMap<string, Lane>
   #progress: Progress = { places: new Map(), latest: new Map() }
-  /** What the changes since `reset` add up to, until `current`. */
+  /** The state built from the changes between a `reset` event and the next `current` event. */
   #state: Map<string, KeyChange> | undefined
   /** The step of the last change of each partition in this connection. */
   readonly #lastSteps = new Map<number, number>()
@@ -118,7 +118,7 @@ class Follower {
 
   event(event: WatchEvent, atUs: number): string | undefined {
     if (this.#isBeginning && (event.kind === 'mark' || event.kind === 'ended')) {
-      // It may begin earlier, but must have all changes that are logged after its first mark.
+      // The watch may begin earlier, but must deliver all changes that are logged after its first mark.
       for (const lane of this.#lanes.values())
         this.#progress.places.set(lane, [
           ...Array(lane.changes.filter(({ loggedUs }) => loggedUs <= atUs).length + 1).keys()
@@ -191,7 +191,7 @@ class Follower {
   }
 
   /**
-   * The indexes before which the lane's changes leave just these keys. Keys that have ended by `atUs` may be missing.
+   * The indexes before which the lane's changes leave just these keys. Keys that have expired by `atUs` may be missing.
    */
   #placesWith({ database, changes }: Lane, keys: readonly KeyChange[], atUs: number): number[] {
     const held = new Map<string, Change>()

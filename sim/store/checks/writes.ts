@@ -1,5 +1,5 @@
 /**
- * Pairs the commands in the logs with the clients' calls. Every answer must be the model's result, and no command may
+ * Pairs the commands in the logs with the clients' calls. Every response must be the model's result, and no command may
  * be left without a caller.
  */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
@@ -14,19 +14,19 @@ import type { AppliedClear, AppliedTransaction } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
 import type { Evidence } from './evidence.js'
 
-/** For each answered write, the buckets that it has seen, and the step after which it saw them. */
+/** For each write with a result, the buckets that it has seen, and the step after which it saw them. */
 export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
 
 /** Whether a client was told the model's result. */
 function isTold({ answer }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
   if (answer === undefined) return false
   if (answer.kind === 'failed') return result.kind === 'refused' && result.reason === answer.detail.code
-  // A session keeps 64 KiB of results. The workloads never have as many under way, so no answer may lack its results.
+  // A session keeps 64 KiB of results. The workloads never have as many in flight, so no response may lack its results.
   const told = canonical({ ...answer, ageMsMax: undefined })
   return told === canonical(result) || (isShort && told === canonical(result).replace('created:true', 'created:false'))
 }
 
-/** A single set or delete cannot fail, so its short form in a log leaves out what a failure does. */
+/** A single set or delete cannot fail, so its short form in a log leaves out the failure branch. */
 const nameOfWrite = (peer: string, transaction: Transaction): string =>
   `${peer} ${canonical(transaction.operations.length === 1 && transaction.operations[0]?.op !== 'add' ? { ...transaction, onFailure: undefined } : transaction)}`
 
@@ -52,7 +52,7 @@ export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
     commands.delete(name)
   }
   for (const command of [...commands.values()].flat()) {
-    // The simulator's other clients (`../../run/clients.ts`) send the short form. Their answers are checked for
+    // The simulator's other clients (`../../run/clients.ts`) send the short form. Their responses are checked for
     // linearizability.
     if (command.isShort) continue
     report('store-answers', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
@@ -70,7 +70,8 @@ function pair(
   placed: Placed
 ): AppliedTransaction[] {
   const left = new Set(commands)
-  // The call that was answered first chooses first, because a longer one can also take a later command.
+  // Calls are matched in the order of their responses, because a call that returned later can also match a later
+  // command.
   for (const call of calls.filter(hasResult).toSorted((one, other) => one.returnedUs - other.returnedUs)) {
     const meanwhile = [...left].filter(({ loggedUs }) => loggedUs >= call.calledUs && loggedUs <= call.returnedUs)
     const command = meanwhile.find((each) => isTold(call, each))
@@ -104,8 +105,8 @@ function pair(
 }
 
 /**
- * A master whose log takes no writes still answers a retry, from the record of its idempotency key.
- * @returns the command that has left this record, if the answer follows from it
+ * A master whose log takes no writes still responds to a retry, from the record of its idempotency key.
+ * @returns the command that has left this record, if the response follows from it
  */
 function firstWithKey(call: TransactionCall, commands: readonly AppliedTransaction[]): AppliedTransaction | undefined {
   const { request, returnedUs, answer } = call
@@ -139,7 +140,7 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
 }
 
 /**
- * Whether a block deletes only keys with the prefix of this call, and before its answer if that is known. A call that
+ * Whether a block deletes only keys with the prefix of this call, and before its response if that is known. A call that
  * says "unchanged" may have found them gone.
  */
 function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: AppliedDeletions): boolean {
@@ -153,7 +154,7 @@ function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: Appli
 }
 
 /**
- * Each block of deletions belongs to a clear of a prefix, whose answer counts the keys that its blocks have deleted.
+ * Each block of deletions belongs to a clear of a prefix, whose response counts the keys that its blocks have deleted.
  */
 function checkDeletions({ model, report }: Evidence, calls: readonly ClearCall[]): void {
   const parts = model.deletions.map((block) => ({ block, owners: calls.filter((call) => isPartOf(call, block)) }))
@@ -176,7 +177,7 @@ function checkDeletions({ model, report }: Evidence, calls: readonly ClearCall[]
 }
 
 /**
- * A clear of whole databases empties each bucket at most once, and exactly once if it was answered. One that says
+ * A clear of whole databases empties each bucket at most once, and exactly once if it succeeded. One that says
  * "unchanged" may have found nothing.
  */
 function checkClears({ model, report, totals }: Evidence, calls: readonly ClearCall[], placed: Placed): void {
@@ -225,7 +226,7 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
 }
 
 /**
- * A prefix is not cleared atomically, but no key with it may be visible from the call to the answer without a change.
+ * A prefix is not cleared atomically, but no key with it may be visible from the call to the response without a change.
  */
 export function checkPrefixCleared({ model, floors, report, totals }: Evidence, call: ClearCall): void {
   const { request, answer, calledUs, returnedUs } = call

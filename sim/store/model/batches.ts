@@ -6,7 +6,7 @@ import { textOf } from '../text.js'
 import { markIn } from './programs.js'
 import type { LoggedCall } from './programs.js'
 
-/** A program that is no batch has one call. The calls have to be evaluated in their order. */
+/** Splits logged effects into calls, which must be evaluated in order. An unbatched program has one call. */
 export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength: number } {
   const { replies, revisionOffsets } = decodeProgramOutput(effects.result.output as Uint8Array)
   if (revisionOffsets === undefined)
@@ -23,7 +23,7 @@ export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength
     return {
       result: { ...effects.result, revision: toRevision(effects.result.revision - offset), output },
       takeKeys(written) {
-        // The last call takes all that is left, so that no effect goes unchecked.
+        // The last call takes all remaining effects, so that no effect goes unchecked.
         if (at === offsets.length - 1) return [...pending]
         const seen = new Set<string>()
         return [...pending].filter((effect) => {

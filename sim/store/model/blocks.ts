@@ -1,4 +1,4 @@
-/** What a block does and answers, written from the contract in `protocols/kv/blocks.ts`. */
+/** The model of a block's effects and result, written from the contract in `protocols/kv/blocks.ts`. */
 import { toRevision } from '../../../src/base/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { Block, BlockResult, SavedKey } from '../../../protocols/kv/index.js'
@@ -6,25 +6,25 @@ import { textOf } from '../text.js'
 import { visible } from './timelines.js'
 import type { Item, Moment } from './timelines.js'
 
-/** One copy of a block in a committed log. */
+/** One occurrence of a block in a committed log. A retried block can have several. */
 export interface LoggedBlock extends Moment {
   readonly peer: string
   readonly bucket: number
   /** See `blockName`. */
   readonly name: string
   readonly result: BlockResult | { readonly kind: 'superseded' }
-  /** Whether this copy has taken effect. */
+  /** Whether this occurrence has taken effect. */
   readonly isApplied: boolean
 }
 
-/** A block without a slot, by which a node deletes keys with a prefix. */
+/** A block without an idempotency slot, by which a node deletes keys with a prefix. */
 export interface AppliedDeletions extends Moment {
   readonly peer: string
   readonly keys: readonly SavedKey[]
   readonly deletedCount: number
 }
 
-/** The same for all copies of a block. The workload uses no sequence number twice, in any bucket. */
+/** Identifies a block across its retries. The workload uses no sequence number twice, in any bucket. */
 export const blockName = ({ slot, sequence }: Pick<Block, 'slot' | 'sequence'>): string => `${textOf(slot)} ${sequence}`
 
 /** The partition before the block. */
@@ -44,7 +44,7 @@ interface BlockEvaluation {
 /** How far a deadline may be ahead of the logged time. */
 export const DEADLINE_MS_MAX = 300_000
 
-/** For a block whose slot has no result for it. */
+/** Evaluates a block whose idempotency slot has no stored result for it. */
 export function evaluateBlock({ slot, keys, mode, deadlineMs }: Block, before: Before): BlockEvaluation {
   const { timeMs, aheadMs } = before
   if (slot.length > 0 && (deadlineMs < timeMs || deadlineMs > timeMs + DEADLINE_MS_MAX))

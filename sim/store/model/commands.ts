@@ -11,13 +11,13 @@ export type Reply = null | number | string | readonly Reply[]
 /** A field with its value, a member with its score, or an entry's id with its value. Other elements have no name. */
 type Pair = readonly [name: string, value: string]
 
-/** What a key holds. It never changes. */
+/** The immutable value of a key. */
 export interface Content {
   readonly type: ValueType
-  /** A string has one. */
+  /** The elements. A string has exactly one. */
   readonly pairs: readonly Pair[]
   readonly expiresAtMs?: number | undefined
-  /** Of a stream. */
+  /** The id of the last entry, if the value is a stream. */
   readonly lastId?: string
 }
 
@@ -43,7 +43,7 @@ export function parseReply(text: string): Reply {
 
 class WrongType extends Error {}
 
-/** A command's first key, as one type. */
+/** Typed access to a command's first key. */
 class Key {
   readonly keys: Keys
   readonly name: string
@@ -120,7 +120,7 @@ const rankOfId = (id: string): bigint => id.split('-').reduce((sum, part) => (su
 const after = ({ pairs }: Key, id: string): Pair[] => pairs.filter(([each]) => rankOfId(each) > rankOfId(id))
 const listOf = (reply: Reply | undefined): string[] => (Array.isArray(reply) ? reply.map(String) : [])
 
-/** The pairs in the order in which the store has named them, since any is right. */
+/** Sorts the pairs into the order of the store's reply, since any order is valid. */
 function ordered(pairs: readonly Pair[], told: Reply | undefined): Pair[] {
   const ranks = new Map(listOf(told).map((name, at) => [name, at]))
   return pairs.toSorted((a, b) => (ranks.get(a[0]) ?? ranks.size) - (ranks.get(b[0]) ?? ranks.size))
@@ -151,7 +151,7 @@ const popOfFirst =
 const move: Run = (key, [name, from, to]) => {
   const target = key.other(name)
   if (key.content === undefined) return null
-  const { expiresAtMs } = target.content ?? {} // its type counts before anything is taken
+  const { expiresAtMs } = target.content ?? {} // checks the target's type before the pop
   const moved = unnamed(values(key.pop(from === 'right'))) // the target may be a copy, with the same objects
   target.put(to === 'right' ? [...target.pairs, ...moved] : [...moved, ...target.pairs], { expiresAtMs })
   return values(moved)[0] as string
@@ -266,7 +266,7 @@ function runScript(keys: Keys, commands: readonly Words[], told: Reply | undefin
   return commands.at(-1)?.[0] === RAISE ? '-ERR' : replies
 }
 
-/** Knows each command only with the options that the workload gives it. */
+/** Executes a command on the model. Supports only the options that the workload uses. */
 export function runCommand(keys: Keys, words: Words, told: Reply | undefined): Reply {
   const scripted = unpackScript(words)
   if (scripted !== undefined) return runScript(keys, scripted, told)

@@ -1,7 +1,7 @@
 /**
- * What one transaction does and answers, written from the contract of the store. It shares no code with `src/core/kv`, so
- * that each checks the other. Where the contract is silent, it follows `src/core/kv/DESIGN.md`: a key that is written
- * several times changes once, and a time that is past becomes now.
+ * The model of a transaction's effects and result, written from the contract of the store. It shares no code with
+ * `src/core/kv`, so that each checks the other. Where the contract is silent, it follows `src/core/kv/DESIGN.md`: a key
+ * that is written several times changes once, and a time that is past becomes now.
  */
 import { toRevision } from '../../../src/base/index.js'
 import type {
@@ -28,7 +28,7 @@ export interface Before {
 
 export interface Evaluation {
   readonly result: TransactionResult
-  /** What the keys are afterwards, if they were written. A key that was only renewed has its old revision. */
+  /** The new state of each written key. A key that was only renewed has its old revision. */
   readonly written: ReadonlyMap<string, Item | undefined>
 }
 

@@ -38,7 +38,7 @@ import type { Item, Moment, Timeline } from './timelines.js'
 
 export const bucketFor = (database: number, key: string): number => bucketOf(bytesOf(key), database)
 
-/** A transaction that has taken effect, or has been answered by its idempotency key. */
+/** A transaction that has taken effect, or was deduplicated by its idempotency key. */
 export interface AppliedTransaction extends Moment {
   readonly peer: string
   readonly bucket: number
@@ -46,7 +46,8 @@ export interface AppliedTransaction extends Moment {
   readonly result: TransactionResult
   readonly isRepetition: boolean
   /**
-   * Whether it was logged in the short form of a plain set or delete, whose answer does not say whether a key is new.
+   * Whether the transaction was logged in the short form of a plain set or delete, whose response does not say whether
+   * a key is new.
    */
   readonly isShort: boolean
 }
@@ -64,7 +65,7 @@ export interface AppliedClear extends Moment {
   readonly keyCount: number
 }
 
-/** What a watcher must be told. */
+/** A change that must be delivered to watchers. */
 export interface Change extends Moment {
   readonly partition: number
   readonly bucket: number
@@ -73,7 +74,7 @@ export interface Change extends Moment {
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   readonly revision: number
   readonly value?: string | undefined
-  /** Only for a collection, which has no value. */
+  /** The collection's type. Set only for collections, whose changes carry no value. */
   readonly type?: string
   readonly expiresAtMs?: number | undefined
   readonly previous?: string | undefined
@@ -92,11 +93,11 @@ export class Model {
   readonly deletions: AppliedDeletions[] = []
   readonly clears: AppliedClear[] = []
   readonly programs: AppliedProgram[] = []
-  /** Where logged effects are not those of their program. */
+  /** Violations: logged effects that differ from the model's result for their program. */
   readonly programProblems: Array<{ readonly loggedUs: number; readonly text: string }> = []
   /** The changes of single keys. */
   readonly changes: Change[] = []
-  /** Each time that has raised a partition's logged time. */
+  /** Every logged timestamp that advanced a partition's time. */
   readonly times: Array<{ readonly loggedUs: number; readonly partition: number; readonly timeMs: number }> = []
   /** When splits and merges were logged. */
   readonly reslicedUs: number[] = []
@@ -117,18 +118,20 @@ export class Model {
       readonly untilMs: number
     }
   >()
-  /** The newest block of each slot in each bucket. */
+  /** The newest block of each idempotency slot in each bucket. */
   readonly #blockSlots = new Map<
     string,
     { readonly sequence: number; readonly result: BlockResult; readonly untilMs: number }
   >()
-  /** How often each database was emptied in each bucket, by `nameOf`. Removals name it. */
+  /**
+   * How often each database was emptied in each bucket, by `nameOf`. Logged removals refer to this generation number.
+   */
   readonly #generations = new Map<string, number>()
-  /** The keys that are going to end. */
+  /** The keys that are going to expire. */
   readonly #ending = new Set<Timeline>()
   #stepCount = 0
 
-  /** @param partitionCount the number of partitions with which the cluster was founded */
+  /** @param partitionCount the number of partitions with which the cluster was bootstrapped */
   constructor(logs: Logs, partitionCount: number, totals: Totals, calls?: Pick<StoreClients, 'programs' | 'blocks'>) {
     this.#programCalls = calls?.programs ?? []
     this.#blockCalls = calls?.blocks ?? []
@@ -138,7 +141,7 @@ export class Model {
       this.#partitions.set(id, new Partition(id, bucketRange(toPartitionId(id), partitionCount)))
   }
 
-  /** Undefined unless the entry has been replayed. */
+  /** The partition's state after a log entry. Undefined unless the entry has been replayed. */
   position(partition: number, index: number): Position | undefined {
     return this.#partitions.get(partition)?.positions.get(index)
   }
@@ -239,7 +242,7 @@ export class Model {
       })
       for (const { sequence, write, beganMs = Infinity } of origin.commands) {
         const name = `${origin.peer} ${origin.generation} ${sequence}`
-        // Later effects build on these, so they count whatever the session says.
+        // Effects bypass the session's deduplication, because later effects build on them.
         if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects, aheadMs)
         else if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
         else if (
@@ -280,7 +283,7 @@ export class Model {
         ? first.result
         : { kind: 'refused', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
     if (result.kind === 'refused' && result.reason === 'superseded') this.#totals.add('slots: late copies refused')
-    // A slot may be kept up to a minute longer, but no run lasts until then.
+    // An idempotency slot may be kept up to a minute longer, but no run lasts until then.
     if (name !== undefined && !isRepetition)
       this.#firstResults.set(name, {
         request: canonical(transaction),
@@ -336,7 +339,10 @@ export class Model {
     for (const [key, item] of items) this.#change(partition, moment, this.timelines.open(database, key, bucket), item)
   }
 
-  /** No client runs programs in a database into which collections are restored. The master's own have no replies. */
+  /**
+   * Whether effects come from a restore block. No client runs programs in a database into which collections are
+   * restored, and the master's own programs have no replies.
+   */
   #isOfBlock({ database, result }: Effects): boolean {
     return (
       this.#blockCalls.some(({ request }) => databaseOfParts(request) === database) &&
@@ -390,7 +396,7 @@ export class Model {
       this.deletions.push({ ...moment, peer, keys: decodeSavedKeys(block.keys), deletedCount: result.deleted })
       return true
     }
-    // As for transactions, no copy arrives during the minute for which a slot may be kept longer.
+    // As for transactions, no duplicate arrives during the minute for which a slot may be kept longer.
     this.#blockSlots.set(slot, { sequence: block.sequence, result, untilMs: timeMs + IDEMPOTENCY_MS })
     this.#totals.add('blocks: in a log that is ahead of the clocks', aheadMs > 1000 ? 1 : 0)
     return true
@@ -413,7 +419,7 @@ export class Model {
     return result
   }
 
-  /** A write that meets an ended key removes it first. A key that keeps its revision wakes no watcher. */
+  /** A write that finds an expired key removes it first. A key that keeps its revision wakes no watcher. */
   #change({ id: partition, revision }: Partition, moment: Moment, timeline: Timeline, item: Item | undefined): void {
     const { database, key, bucket, now: before } = timeline
     this.#put(timeline, moment, item)
@@ -426,7 +432,7 @@ export class Model {
     else if (visible(before) !== undefined) this.changes.push({ ...change, kind: 'delete', previous })
   }
 
-  /** The master's word does not count: the key may have been written again since it was found. */
+  /** Applies a removal only after rechecking the key, which may have been rewritten since the master found it. */
   #remove(partition: Partition, { bucket, record }: Removal): void {
     const named = parseRecordKey(record)
     if (

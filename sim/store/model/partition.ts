@@ -1,4 +1,4 @@
-/** What the model keeps of one partition, apart from its keys. */
+/** The model's state of one partition, apart from its keys. */
 import type { OriginCommands } from '../../../protocols/kv/index.js'
 
 /** A partition after one entry of its log. */
@@ -12,7 +12,10 @@ export interface Position {
   readonly forgottenMs: number
 }
 
-/** Which commands of a node the partition still takes (`src/core/kv/DESIGN.md`, "At most once"). */
+/**
+ * The session state that decides which of a node's commands the partition still accepts (`src/core/kv/DESIGN.md`, "At
+ * most once").
+ */
 type Door = Pick<OriginCommands, 'generation' | 'floor'> & { readonly newestMs: number }
 
 export class Partition implements Position {
@@ -70,7 +73,7 @@ export class Partition implements Position {
       if (newestMs > 0 && newestMs <= this.forgottenMs) this.#doors.delete(peer)
   }
 
-  /** The right half begins as if it had applied one entry. */
+  /** Splits off the right half, which begins as if it had applied one entry. */
   split(id: number, at: number): Partition {
     const right = new Partition(id, { first: at, last: this.last })
     this.last = at - 1
@@ -82,8 +85,8 @@ export class Partition implements Position {
   }
 
   /**
-   * Goes on from the greater of the two partitions' counters, times and floors. Not from `loggedUs`: a sealed log may
-   * grow after it was absorbed.
+   * Takes the maximum of the two partitions' counters, times and floors. `loggedUs` is excluded, because a sealed log
+   * may grow after it was absorbed.
    */
   inherit(other: Partition): void {
     this.step = Math.max(this.step, other.step)

@@ -1,4 +1,7 @@
-/** What a block of collections does, written from `src/core/kv/BLOCKS.md`, "Collections". Only the mode `replace`. */
+/**
+ * The model of a block of collections, written from `src/core/kv/BLOCKS.md`, "Collections". Supports only the mode
+ * `replace`.
+ */
 import { decodeElements, decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { Block, BlockCounts, Effects, SavedKey } from '../../../protocols/kv/index.js'
 import { textOf } from '../text.js'
@@ -9,7 +12,7 @@ import type { Item } from './timelines.js'
 const UNFINISHED_PREFIX = 'gokeydb:unfinished:'
 const UNFINISHED_MS = 600_000
 
-/** The collection of the earlier parts, with the elements of one more. */
+/** Returns the collection restored so far, extended by the elements of one more part. */
 export function appendPart(earlier: Content | undefined, saved: SavedKey): Content {
   const { value, part } = saved as Required<SavedKey>
   const { type, isLast } = part
@@ -21,7 +24,7 @@ export function appendPart(earlier: Content | undefined, saved: SavedKey): Conte
   return { type, pairs: [...(earlier?.pairs ?? []), ...added], ...(lastId !== undefined && { lastId }) }
 }
 
-/** The block's database before it. */
+/** The state of the database before the block is applied. */
 interface Before {
   readonly find: (key: string) => Item | undefined
   readonly timeMs: number
@@ -29,7 +32,7 @@ interface Before {
 }
 
 export class CollectionRestoreModel {
-  /** The keys under which collections grow, by slot and key. The store chooses them. */
+  /** The temporary keys of partly restored collections, by slot and key. The store chooses them. */
   readonly #unfinishedNames = new Map<string, string>()
 
   /** Undefined if the block must be rejected, because a clear has deleted the earlier parts. */

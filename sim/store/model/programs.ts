@@ -1,6 +1,6 @@
 /**
- * What a program does and replies. A log has only its effects, so the model finds the call that it came from, runs that
- * call's commands, and compares. From the effects it takes the revisions, and the bytes of roots.
+ * The model of a program's effects and replies. A log has only its effects, so the model finds the call that it came
+ * from, runs that call's commands, and compares. From the effects it takes the revisions, and the bytes of roots.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { decodeProgramOutput, typeOfTag } from '../../../protocols/kv/index.js'
@@ -18,7 +18,7 @@ export interface AppliedProgram extends Moment {
   readonly bucket: number
   readonly revision: number
   readonly output: ProgramOutput
-  /** The calls that it may have come from. Only blocking commands can be mistaken for each other. */
+  /** The calls that the program may have come from. Only blocking commands can be mistaken for each other. */
   readonly calls: readonly ProgramCall[]
 }
 
@@ -27,11 +27,14 @@ type Written = Map<string, Content | undefined>
 
 /** A logged program, or one call of a batch. */
 export interface LoggedCall extends Pick<Effects, 'result'> {
-  /** Its effects on keys. @param written what the model has written for it */
+  /** Returns the call's logged effects on keys. @param written the model's writes for the call */
   takeKeys(written: Written): Effects['keys']
 }
 
-/** The first step of a program that is not a blocking command is this unknown command, which its reply quotes. */
+/**
+ * A marker that identifies a program in the log: an unknown command, which the error reply quotes. Every program except
+ * a blocking command begins with one.
+ */
 export const markOf = (name: string): string => `mark:${name}`
 export const markIn = (reply = ''): string | undefined => /^-ERR unknown command '(mark:.*)'/.exec(reply)?.[1]
 export const isMarked = (steps: readonly ProgramStep[]): boolean => steps.length > 1
@@ -85,7 +88,7 @@ export function runSteps(
   return { replies, written }
 }
 
-/** `runSteps`, for an output of the store. `problem` says how the model's differs. */
+/** Calls `runSteps`, and compares the result with the store's output. `problem` describes the difference. */
 export function compare(
   request: ProgramCall['request'],
   find: Find,
@@ -121,7 +124,7 @@ export function evaluateEffects(
   const output = decodeProgramOutput(result.output as Uint8Array)
   const [first] = output.replies
   const mark = markIn(first)
-  // Without a reply, it has collected garbage, or is a blocking command that has found nothing.
+  // A program without a reply has collected garbage, or is a blocking command that found no element.
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
     .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))

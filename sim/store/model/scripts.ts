@@ -1,7 +1,7 @@
 /** The one Lua script that the workloads send. Its arguments are commands, so the model needs no interpreter. */
 import type { Script, Words } from '../../../protocols/kv/index.js'
 
-/** In place of a command: the script raises an error, and keeps its earlier writes. */
+/** A pseudo-command: the script raises an error, and keeps its earlier writes. */
 export const RAISE = 'raise'
 
 export const SCRIPT: Script = {

@@ -1,15 +1,15 @@
 /**
- * What the model remembers of the past: every version of every key. A step is the number of one thing that the model
- * did, counted over all logs.
+ * The model's history: every version of every key. A step is the sequence number of one model operation, counted over
+ * all logs.
  */
 import { nameOf } from '../text.js'
 import type { Content } from './commands.js'
 
 /** A key as it is stored. */
 export interface Item {
-  /** For a collection, the bytes of its root. */
+  /** The stored value. For a collection, the bytes of its root. */
   readonly value: string
-  /** Only if a program has written it. */
+  /** The decoded value. Set only if a program wrote the key. */
   readonly content?: Content
   readonly revision: number
   readonly expiresAtMs: number | undefined
@@ -34,7 +34,7 @@ export interface Version extends Moment {
 
 export const visible = (item: Item | undefined): Item | undefined => (item?.isEnded === true ? undefined : item)
 
-/** What scans and watches show of a key: the value of a string, but only the type of a collection. */
+/** A key as scans and watches show it: the value of a string, but only the type of a collection. */
 export function listed(item: Item | undefined): { readonly value?: string | undefined; readonly type?: string } {
   const type = item?.content?.type ?? 'string'
   return type === 'string' ? { value: item?.value } : { type }

@@ -7,7 +7,7 @@ import type { VirtualNode, World } from '../../world/world.js'
 import type { StoreClients, TransactionCall } from '../clients.js'
 import type { Totals } from '../totals.js'
 
-/** What all workloads of a run share. */
+/** The context shared by all workloads of a run. */
 export interface Stage {
   readonly world: World
   readonly seed: string
@@ -18,7 +18,7 @@ export interface Stage {
   readonly totals: Totals
   /** Set when the faults end. Clients then finish what they have begun, and begin nothing new. */
   isClosing: boolean
-  /** How many clients have begun something that they must finish. */
+  /** Number of clients with an operation in progress that they must finish. */
   busyCount: number
 }
 
@@ -71,7 +71,7 @@ export class Actor {
 
   /**
    * Calls `step` again and again until the run is closing, with `share` of the load's rate. It does not wait for
-   * answers.
+   * responses.
    */
   keepSending(share: number, step: () => void): void {
     this.loop(share, (again) => {
@@ -116,7 +116,8 @@ export class Actor {
   }
 
   /**
-   * Repeats a transaction through changing nodes until it has a result. It must only read, or have an idempotency key.
+   * Retries a transaction through different nodes until it has a result. The transaction must only read, or have an
+   * idempotency key.
    */
   insist(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
     this.transact(

@@ -1,6 +1,7 @@
 /**
- * The workload `blocks`: clients write blocks over the keys of the other workloads, and into empty buckets. They repeat
- * a block through other nodes, or give it up and use its slot for the next one. Copies of old blocks arrive late.
+ * The workload `blocks`: clients write blocks over the keys of the other workloads, and into empty buckets. They retry
+ * a block through other nodes, or abandon it and use its idempotency slot for the next one. Duplicates of old blocks
+ * arrive late.
  */
 import type { KvErrorDetail } from '../../../src/base/index.js'
 import { compareSavedKeys, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
@@ -19,13 +20,13 @@ import { LOOSE_KEYS, SPACES } from './spaces.js'
 
 const CLIENT_COUNT = 3
 const DAY_MS = 86_400_000
-/** From now on. Keys expire before they arrive, within seconds, or after the run. */
+/** Expiry times, in ms from now. Keys expire before they arrive, within seconds, or after the run. */
 const EXPIRIES_MS = [-1000, 2, 100, 400, 1200, DAY_MS, DAY_MS]
-/** From now on. Most are met, some are missed, and the last is too far ahead to be accepted. */
+/** Block deadlines, in ms from now. Most are met, some are missed, and the last is too far ahead to be accepted. */
 const DEADLINES_MS = [1, 50, 500, ...Array.from({ length: 12 }, () => DEADLINE_MS_MAX / 2), 3 * DEADLINE_MS_MAX]
-/** Just beyond the size from which the real log keeps a value out of the database, and far beyond it. */
+/** Value sizes just beyond the size from which the real log keeps a value out of the database, and far beyond it. */
 const LARGE_VALUE_BYTES = [4100, 4100, 9000, 70_000]
-/** Longer than the record of a slot is kept. */
+/** The size of a wall clock jump, in ms. Exceeds the retention time of an idempotency slot. */
 const LEAP_MS = 12 * 60_000
 const SET_BACK_MS = 60_000
 const LATE_COPY_COUNT = 4
@@ -39,7 +40,7 @@ const placeOf = (database: number, key: string): Place => ({
   key: bytesOf(key)
 })
 
-/** Keys that only blocks create. They lie among those of a space. */
+/** Keys that only blocks create. They are interleaved with the keys of a shared `Space`. */
 const ownKeys = (database: number, prefix: string): Place[] =>
   ['a0', 'ac', 'b\x00', 'k1', 'k2', 'z'].map((ending) => placeOf(database, prefix + ending))
 
@@ -79,7 +80,9 @@ class BlockWriter extends Actor {
     this.#scans = scans
   }
 
-  /** One block, with a late copy of it. One of its keys is set at about the same time, and read afterwards. */
+  /**
+   * Sends one block, and a late duplicate of it. One of its keys is set at about the same time, and read afterwards.
+   */
   round(again: () => void): void {
     const { random, stage } = this
     const nowMs = Math.round(trueWallMs(stage.world.events.nowUs))
@@ -105,7 +108,10 @@ class BlockWriter extends Actor {
     })
   }
 
-  /** The next block in this client's slot: often in the bucket of the last one, and sometimes in an empty one. */
+  /**
+   * Draws the next block for this client's idempotency slot: often in the bucket of the last one, and sometimes in an
+   * empty one.
+   */
   draw(deadlineMs: number, drawExpiryMs: () => number): Block {
     const { random } = this
     const choice = random.below(8)
@@ -137,7 +143,7 @@ class BlockWriter extends Actor {
     else this.transact({ database, checks: [], operations: [operation], onFailure: 'abort' }, over)
   }
 
-  /** The deletion has to find a key that no block has written. */
+  /** Sets a key and deletes it. The delete must find the key although no block has written it. */
   #setAndDelete({ database, key }: Place, over: () => void): void {
     const own = Buffer.concat([key, bytesOf(this.unique())])
     this.#ask(database, { op: 'set', key: own, value: own }, () => {
@@ -145,7 +151,7 @@ class BlockWriter extends Actor {
     })
   }
 
-  /** Right after its answer, a block is often not on the disks yet. */
+  /** Reads a key right after its block's response, when the block is often not on the disks yet. */
   #read({ database, key }: Place, over: () => void): void {
     const isInOneBucket = database > 0 || key.includes('{'.charCodeAt(0))
     if (!isInOneBucket || this.random.chance(1, 2)) return this.#ask(database, { op: 'get', key }, over)
@@ -159,7 +165,7 @@ class BlockWriter extends Actor {
     }, avoided)
   }
 
-  /** Repeats a block through changing nodes until it has a result, or its slot or its deadline rules one out. */
+  /** Retries a block through different nodes until it has a result, or its slot or its deadline rules one out. */
   insistOn(block: Block, over: () => void, avoided?: string): void {
     this.#send(
       block,
@@ -195,10 +201,10 @@ export class BlockClients {
   }
 
   /**
-   * In a third of the runs, all wall clocks leap beyond the records of the slots, which costs less than waiting. Then
-   * copies of successful blocks arrive, as from a node that was frozen so long. Sometimes the clocks are then set back,
-   * and more blocks are written to a log that is ahead of them.
-   * @returns whether all were answered within `limitMs`
+   * In a third of the runs, all wall clocks jump past the retention time of the idempotency slots, which costs less
+   * than waiting. Then duplicates of successful blocks arrive, as from a node that was frozen so long. Sometimes the
+   * clocks are then set back, and more blocks are written to a log that is ahead of them.
+   * @returns whether all got a response within `limitMs`
    */
   async deliverOldCopies(limitMs: number): Promise<boolean> {
     const { world } = this.#stage

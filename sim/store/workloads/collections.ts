@@ -23,7 +23,7 @@ interface Space {
   readonly tag: string | undefined
 }
 
-/** The tags lie in different halves of the buckets. */
+/** The key spaces of this workload. Their hash tags map to different halves of the bucket range. */
 export const SPACES: readonly Space[] = [
   { database: 0, tag: 'c1' },
   { database: 0, tag: 'c3' },
@@ -41,7 +41,7 @@ const TYPES = Object.keys(KEYS) as CollectionType[]
 const NAMES = [...new Set(Object.values(KEYS).flat()), 'spare']
 /** Values of over 512 bytes get a record of their own, and those of over 4 KiB are not cached. */
 const SIZES = [0, 0, 0, 0, 100, 100, 100, 480, 480, 600, 600, 5000]
-/** At most so many commands are blocked at once. */
+/** Maximum number of commands that are blocked at once. */
 const BLOCKED_COUNT_MAX = 8
 
 export const keyOf = ({ tag }: Space, name: string): string => (tag === undefined ? name : `{${tag}}${name}`)
@@ -69,13 +69,13 @@ const READ_ALL: Readonly<Record<CollectionType, (key: string) => Words>> = {
 }
 
 export class CollectionClients extends Actor {
-  /** The commands that have no answer yet, with the functions that cancel them. */
+  /** The blocked commands, with the functions that cancel them. */
   readonly #blocked = new Map<ProgramCall, () => void>()
   /** The elements that were sent to each key, so that later commands can name them. */
   readonly #sent = new Map<string, string[]>()
   /** The ids of the entries of streams that clients have seen. */
   readonly #ids = ['0-0']
-  /** Few, so that clients meet. */
+  /** The key spaces in use. There are few, so that clients contend for keys. */
   readonly #spaces: readonly Space[]
   readonly #report: Report
   #openCount = 0
@@ -112,12 +112,12 @@ export class CollectionClients extends Actor {
     return this.#openCount === 0
   }
 
-  /** For the end of a run: one more command waits for ever on each node. */
+  /** At the end of a run, starts one more blocking command without a timeout on each node. */
   block(): void {
     for (const node of this.stage.world.running()) if (node.isOpen) this.#consume(node, true)
   }
 
-  /** For the end of a run: there is an element for each command that waits, even at a node that has vanished. */
+  /** At the end of a run, adds an element for each blocked command, even if its node is gone. */
   feed(): void {
     for (const space of this.#spaces) {
       const commands = (['jobs', 'mail', 'due', 'log'] as const).flatMap((name) =>
@@ -243,7 +243,7 @@ export class CollectionClients extends Actor {
     return this.pick(this.#sent.get(key) ?? ['none'])
   }
 
-  /** Commands that add elements. Only hashes, sets and sorted sets may get one that they have. */
+  /** Commands that add elements. Only hashes, sets and sorted sets may get an element that they already contain. */
   #adding(type: CollectionType, space: Space, name: string, count: number, size?: number): Words[] {
     const key = keyOf(space, name)
     const many = <Item>(draw: () => Item): Item[] => Array.from({ length: count }, draw)
@@ -367,7 +367,10 @@ export class CollectionClients extends Actor {
     }
   }
 
-  /** Often two at once, so that they share a wave, or one arrives while the other is not applied yet. */
+  /**
+   * Sends a program, or often two at once, so that they share a program batch or one arrives before the other is
+   * applied.
+   */
   #sendProgram(): void {
     const space = this.pick(this.#spaces)
     for (let left = this.pick([1, 1, 2]); left > 0; left--) {
@@ -399,7 +402,7 @@ export class CollectionClients extends Actor {
     }
   }
 
-  /** Mostly on the same few keys, so that the changes of a batch are merged. */
+  /** Draws one step of a burst, mostly on the same few keys, so that the changes of a batch are merged. */
   #burstStep(space: Space): ProgramStep {
     const [list, spare] = [keyOf(space, 'list'), keyOf(space, 'spare')]
     const push = ['rpush', list, this.#element(list, 0)]
@@ -433,7 +436,10 @@ export class CollectionClients extends Actor {
     this.#run(space, [stepOf(space, commands, commands.length > 1)], false)
   }
 
-  /** Commands with the same reply have the same effect, because the model cannot tell which of them a log has. */
+  /**
+   * Sends a blocking command. Commands with the same reply must have the same effect, because the model cannot tell
+   * them apart in a log.
+   */
   #consume(node: VirtualNode, isLast = false): void {
     if (!isLast && (this.stage.isClosing || this.#blocked.size >= BLOCKED_COUNT_MAX)) return
     const space = this.pick(this.#spaces)
@@ -460,7 +466,7 @@ export class CollectionClients extends Actor {
     })
     this.#blocked.set(call, cancel)
     if (isLast || this.random.chance(3, 4)) return
-    // Often just when an element arrives.
+    // The cancellation often races with the arrival of an element.
     this.after(this.pick([1000, 200_000]), () => {
       if (!this.#blocked.has(call) || this.stage.isClosing) return
       if (this.random.chance(1, 2)) this.#produce(space, 1)
@@ -469,20 +475,21 @@ export class CollectionClients extends Actor {
         this.stage.totals.add('blocking commands: cancels')
         cancel()
         if (type !== 'list' || this.stage.isClosing) return
-        // Through several nodes, so that one push may overtake the command's claim.
+        // Pushes through several nodes, so that one push may overtake the command's claim.
         const push = words[0] === 'brpop' ? 'rpush' : 'lpush'
         for (const suffix of 'abc') this.#run(space, [stepOf(space, [[push, jobs, later + suffix]])], false)
       })
     })
   }
 
-  /** A plain set or delete, which knows nothing of trees. */
+  /** Overwrites a key with a plain set or delete, which is unaware of collection trees. */
   #overwrite(): void {
     const space = this.pick(this.#spaces)
     const key = bytesOf(keyOf(space, this.pick(NAMES)))
     const set: Operation = { op: 'set', key, value: bytesOf(this.unique()) }
     const remove: Operation = { op: 'delete', key }
-    // The value tells the checks which call a log has. A string would be in the way of the other commands for long.
+    // The unique value identifies the call in the log. A long-lived string would make the other commands on this key
+    // fail.
     const operations = this.pick([
       [set],
       [set],

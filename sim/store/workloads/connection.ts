@@ -27,7 +27,7 @@ export class CheckedConnection implements Requester {
     return this.isClosed
   }
 
-  /** What is wrong with the result of a write without scripts, or with its routing. */
+  /** Returns a violation in the result or the routing of a write without scripts, if there is one. */
   findViolation(result: ProgramAnswer): string | undefined {
     if (result.kind === 'ran') return this.#wasPermitted ? this.#violation : 'it was executed without permission'
     const text = JSON.stringify(result.detail)

@@ -1,5 +1,5 @@
 /**
- * The workload `counters`: each increment has an idempotency key, and is repeated through other nodes until it has a
+ * The workload `counters`: each increment has an idempotency key, and is retried through other nodes until it has a
  * result.
  */
 import type { Transaction } from '../../../protocols/kv/index.js'
@@ -12,7 +12,7 @@ export interface Counter {
   readonly key: Buffer
   /** How many increments were committed, each counted once however often it was sent. */
   raisedCount: number
-  /** How many more may have been, because their clients have given them up. */
+  /** Number of increments that their clients abandoned, and that may have been committed. */
   unknownCount: number
 }
 
@@ -43,7 +43,7 @@ export function runCounters(stage: Stage): readonly Counter[] {
       }
       actor.insist(increment, ({ answer, through }) => {
         if (answer?.kind === 'committed') counter.raisedCount++
-        // A client whose connection broke just before the answer arrived asks again, perhaps much later.
+        // A client whose connection broke just before the response arrived retries, perhaps much later.
         if (actor.random.chance(1, 4))
           actor.after(actor.pick([1000, 1_000_000]), () => {
             if (!stage.isClosing) actor.transact(increment, () => {}, through)

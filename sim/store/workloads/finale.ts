@@ -1,5 +1,6 @@
 /**
- * The last requests of a run, in a calm cluster: they read what must be there, and see keys end while no client writes.
+ * The final requests of a run, in a healthy cluster. They read the expected data, and check that keys expire while no
+ * client writes.
  */
 import type { Operation } from '../../../protocols/kv/index.js'
 import type { TimeRules } from '../checks/time.js'
@@ -19,7 +20,7 @@ const QUIET_DATABASE = 11
 const QUIET_TTL_MS = 200
 
 export class Finale extends Actor {
-  /** What the counters hold, by `nameOf`. */
+  /** The counters' final values, by `nameOf`. */
   readonly values = new Map<string, string>()
   readonly #scans: Scan[]
   readonly #watch: (watcher: StoreWatcher) => void
@@ -27,7 +28,7 @@ export class Finale extends Actor {
   #openCount = 0
 
   /**
-   * The finale's scans are added to `scans`, and its watcher is passed to `watch`, so that they are checked like all
+   * This client's scans are added to `scans`, and its watcher is passed to `watch`, so that they are checked like all
    * others.
    */
   constructor(stage: Stage, scans: Scan[], watch: (watcher: StoreWatcher) => void, broken: (text: string) => void) {
@@ -37,7 +38,7 @@ export class Finale extends Actor {
     this.#broken = broken
   }
 
-  /** @returns what went wrong, apart from what the checks of the answers find later */
+  /** @returns a violation, if any. The responses themselves are checked later */
   async run(
     counters: readonly Counter[],
     time: TimeRules,

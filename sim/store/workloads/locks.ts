@@ -7,7 +7,7 @@ import { bytesOf } from '../text.js'
 import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
 
-/** What the clients of one lock were told. A token is the revision of the lock's key. */
+/** The results that the clients of one lock received. A fencing token is the revision of the lock's key. */
 export interface Lock {
   readonly database: number
   readonly key: Buffer
@@ -18,7 +18,7 @@ export interface Lock {
 }
 
 const CLIENT_COUNT = 3
-/** The most requests under one token. */
+/** Maximum number of requests under one fencing token. */
 const STEP_COUNT_MAX = 5
 
 class Holder extends Actor {

@@ -1,4 +1,4 @@
-/** The workload `queues`: workers wait in line for jobs, and no client gives up. */
+/** The workload `queues`: workers block on a queue of jobs, and no client times out. */
 import type { Words } from '../../../protocols/kv/index.js'
 import { AVAILABLE_BYTES } from '../../disk/virtual-disk.js'
 import { calmLink } from '../../network/link-options.js'
@@ -13,7 +13,7 @@ import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
 import { keyOf, requestOf, SPACES, stepOf } from './collections.js'
 
-/** The steps that hold up no message and disturb no clock. */
+/** The actions that neither delay messages nor change clocks. */
 export const ORDERLY_ACTIONS: ReadonlySet<Action['do']> = new Set([
   'crash',
   'stop',
@@ -24,7 +24,10 @@ export const ORDERLY_ACTIONS: ReadonlySet<Action['do']> = new Set([
   'without-copies'
 ])
 
-/** The order of arrival is only exact to the delay of a message, and long faults outlast any client's patience. */
+/**
+ * Whether the scenario allows checking the order of blocked clients. The arrival order is only as exact as the message
+ * delay, and long faults exceed any client's timeout.
+ */
 export const isOrderly = ({ network, clocks, slowness, steps }: Scenario): boolean =>
   canonical([network, clocks, slowness]) === canonical([calmLink, {}, {}]) &&
   steps.every(({ action }) => ORDERLY_ACTIONS.has(action.do))
@@ -33,15 +36,15 @@ const PATIENT = { timeoutMs: 30_000 }
 /** Workers arrive at least this many µs after each other. */
 const GAP_US = 10_000
 const BLOCKED_COUNT_MAX = 12
-/** Longer than a forwarded request waits before it may be sent again. */
+/** The required period without requests, in ms. Exceeds the retry delay of a forwarded request. */
 const SILENCE_MS = 1500
 /** Nodes learn of each other's free space within this many virtual ms. */
 const NOTICE_MS = 1500
 
 export class QueueClients extends Actor {
   /**
-   * The blocking commands, oldest first. Members without copies are left out, because they pause and are cut off. So is
-   * a node that does not know the master of one of its replicas, as during an election or just after its start.
+   * The blocking commands, oldest first. Members without replicas are left out, because they pause and are isolated. So
+   * is a node that does not know the master of one of its replicas, as during an election or just after its start.
    */
   readonly pops: ProgramCall[] = []
   readonly isOrderly: boolean
@@ -68,7 +71,7 @@ export class QueueClients extends Actor {
     return this.#openCount === 0
   }
 
-  /** One job after the other, so that their order matters. */
+  /** Pushes jobs one at a time, so that their order matters. */
   feed(count = this.#blocked.size): void {
     if (count > 0) this.#run(this.#push('line', 1), () => this.feed(count - 1))
   }
@@ -77,7 +80,10 @@ export class QueueClients extends Actor {
     for (const cancel of this.#blocked.values()) cancel()
   }
 
-  /** Some time must pass in which commands wait, and no node begins or ends a request. */
+  /**
+   * Checks that blocked commands do not poll: there must be a period in which they wait, and no node begins or ends a
+   * request.
+   */
   async checkSilence(): Promise<void> {
     const { world, totals } = this.stage
     const counts = (): string => canonical(world.running().map(({ driver }) => driver?.status().requests))
@@ -169,7 +175,7 @@ export class QueueClients extends Actor {
     this.#blocked.set(call, cancel)
   }
 
-  /** Only a node that ends may leave its client in doubt. */
+  /** Checks that a call's outcome is unknown only if its node's process has ended. */
   #checkKept(node: VirtualNode, call: ProgramCall): void {
     if (this.isOrderly && node.isOpen && call.answer !== undefined && outcomeOf(call) === 'unknown')
       this.#report('reply-kept', call.returnedUs, describeCall(call))

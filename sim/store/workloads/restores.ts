@@ -19,11 +19,14 @@ import { requestOf, stepOf } from './collections.js'
 /** No other workload uses these databases. */
 const SOURCE = { database: 21, tag: undefined }
 const TARGET_DATABASE = 22
-/** At most, whatever the rate of the other workloads: a round costs as much as hundreds of their requests. */
+/**
+ * The maximum rate of restore rounds, whatever the rate of the other workloads: a round costs as much as hundreds of
+ * their requests.
+ */
 const ROUNDS_PER_SECOND = 2
 const BLOCK_KEY_COUNT = 32
 const RETRY_AFTER_US = 50_000
-/** Below and above the 128 elements of a small table, and the 512 of a part. */
+/** Collection sizes below and above the 128 elements of a small table, and the 512 of a part. */
 const COUNTS = [3, 3, 130, 520, 1030]
 
 const ADDING = {
@@ -52,7 +55,7 @@ export class RestoreClient extends Actor {
   #sequence = 0
   #addedCount = 0
 
-  /** Its exports are added to `readExports`, so that they are checked like all others. */
+  /** The client's exports are added to `readExports`, so that they are checked like all others. */
   constructor(stage: Stage, readExports: ReadExport[], broken: (text: string) => void) {
     super(stage, 'restore')
     this.#readExports = readExports

@@ -20,15 +20,15 @@ export interface Scan {
 }
 
 /**
- * Keys that are written once, and so stand throughout most scans: in every partition of database 0, and among the keys
- * of each space.
+ * The prefix of keys that are written once, and so exist throughout most scans. They are in every partition of database
+ * 0, and among the keys of each space.
  */
 const STANDING_PREFIX = 'standing/'
 const STANDING_COUNT = 32
-/** A scan that has more pages than this does not advance. */
+/** A scan with more pages than this is considered stuck. */
 const PAGE_COUNT_MAX = 3000
 
-/** Reads a scan to its end, and repeats the pages that fail. Calls `over` then, or after `PAGE_COUNT_MAX` pages. */
+/** Reads a scan to its end, and retries the pages that fail. Calls `over` then, or after `PAGE_COUNT_MAX` pages. */
 export function readScan(actor: Actor, request: ScanRequest, pauseUs: number, over: (scan: Scan) => void): Scan {
   const { stage } = actor
   const scan: Scan = { request, pages: [], isComplete: false }

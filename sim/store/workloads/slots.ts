@@ -1,6 +1,6 @@
 /**
- * The workload `slots`: each client raises counters through one slot. It repeats an increment through other nodes, or
- * gives it up and uses the slot for the next one. Copies of old increments arrive late.
+ * The workload `slots`: each client increments counters through one idempotency slot. It retries an increment through
+ * other nodes, or abandons it and reuses the slot. Duplicates of old increments arrive late.
  */
 import type { Transaction } from '../../../protocols/kv/index.js'
 import type { TransactionCall } from '../clients.js'

@@ -1,20 +1,19 @@
 /**
  * The keys that the workloads of transactions, expiry, scans and watches share. There are few, so that clients often
- * meet.
+ * conflict.
  */
 import { bytesOf } from '../text.js'
 
 /** Keys that one transaction may combine. */
 export interface Space {
   readonly database: number
-  /** What all its keys begin with. */
+  /** The common prefix of the space's keys. */
   readonly prefix: string
   readonly keys: readonly Buffer[]
 }
 
 /**
- * Endings of keys: some are prefixes of others, and some are not UTF-8. On disk, the store's own records begin with
- * 0xFF.
+ * Key suffixes: some are prefixes of others, and some are not UTF-8. On disk, the store's own records begin with 0xFF.
  */
 const ENDINGS = ['a', 'a\x00', 'ab', 'b', 'n', '\xff', '\xff\xff\x00']
 

@@ -10,7 +10,7 @@ import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
 import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
-/** What a watcher has done or received. */
+/** One action of a watcher, or one event that it received. */
 export type WatchRecord = { readonly atUs: number; readonly through: string } &
   /** `after` is the index of the record whose position the watch continues from. */
   (
@@ -37,9 +37,12 @@ const WATCHER_COUNT = 3
 export class StoreWatcher extends Actor implements WatchStory {
   readonly request: WatchRequest
   readonly records: WatchRecord[] = []
-  /** The mean times for which it stays connected and away, and whether each connection begins from now on. */
+  /**
+   * The mean times for which the watcher stays connected and disconnected, and whether each connection starts at the
+   * present instead of resuming.
+   */
   protected habits = { staysUs: [200_000, 1_000_000, 4_000_000], pausesUs: [5000, 50_000, 500_000], isForgetful: false }
-  /** The positions that it has received, each with the index of its record. */
+  /** The positions that the watcher has received, each with the index of its record. */
   readonly #positions: Array<{ readonly position: string; readonly at: number | 'start' }> = []
   readonly #broken: (text: string) => void
   #connection: Connection | undefined
@@ -61,7 +64,7 @@ export class StoreWatcher extends Actor implements WatchStory {
     return this.#positions.some(({ at }) => at !== 'start')
   }
 
-  /** Undefined while it is not connected. */
+  /** The node to which the watcher is connected, if any. */
   get node(): VirtualNode | undefined {
     return this.#connection?.node
   }
@@ -85,7 +88,7 @@ export class StoreWatcher extends Actor implements WatchStory {
       if (this.#isStopped) return
       const { world, totals } = this.stage
       if (this.habits.isForgetful) this.#positions.length = 0
-      // Now and then it has lost its newest positions, as a client does that restarts from a saved one.
+      // Occasionally the watcher drops its newest positions, like a client that restarts from a saved one.
       if (!this.stage.isClosing && this.random.chance(1, 6))
         this.#positions.splice(Math.max(1, this.#positions.length - this.random.below(20)))
       const last = this.#positions.at(-1)
@@ -122,7 +125,7 @@ export class StoreWatcher extends Actor implements WatchStory {
       this.#broken(
         `${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`
       )
-    // The beginnings that take long are those at which most can go wrong, so it waits for them.
+    // Stay connected until the watch has started, because slow starts are the most error-prone.
     if (this.habits.isForgetful && this.#positions.length === 0) this.#leaveLater(connection)
     if (event.kind === 'reset') totals.add('watches: resets for lost history', this.hasPosition ? 1 : 0)
     if (event.kind === 'reset') this.#positions.splice(0, Infinity, { position: 'start', at: 'start' })
@@ -167,8 +170,8 @@ export class StoreWatcher extends Actor implements WatchStory {
 }
 
 /**
- * Watches everything, briefly and always from now on, at the node of its host, which already follows some of the
- * buckets.
+ * A watcher that briefly watches all keys and never resumes. It connects to the node of another watcher (its host),
+ * which already follows some of the buckets.
  */
 class Visitor extends StoreWatcher {
   readonly #host: StoreWatcher
