@@ -25,7 +25,6 @@ export interface Suite {
   afterEach(body: Body): void
 }
 
-/** Long enough for any machine: the limit only ends cases that hang. */
 /** No case or hook gets less time than this. The runner sets it for long files, which may run at a low priority. */
 const LIMIT_MS_MIN = Number(process.env['TEST_CASE_LIMIT_MS'] ?? 0)
 const CASE_LIMIT_MS = 120_000

@@ -17,12 +17,15 @@ const COMPILED_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 const SOURCE_DIRECTORY = 'test'
 /** If no filter is given and fewer files are found, the directory is wrong or the checkout is empty. */
 const FILES_MIN = 10
-/** It only ends files that hang. `TEST_LIMIT_MS` overrides it, for the runner's own tests and for slow machines. */
+/**
+ * The timeout for one file, reached only if it hangs. `TEST_LIMIT_MS` overrides it, for the runner's own tests and for
+ * slow machines.
+ */
 const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
 /** Larger batches would leave a core idle at the end. */
 const BATCH_FILES_MAX = 50
-/** What `batch.ts` prints. */
+/** The marker that `batch.ts` prints after each file. */
 const END_OF_FILE = '\n-- end of file --\n'
 /** Only this many characters of a file's output are kept, the newest ones. */
 const OUTPUT_SIZE_MAX = 1024 * 1024
@@ -54,7 +57,7 @@ async function main(filters: readonly string[]): Promise<number> {
     console.log('0 passed, 1 failed')
     return 1
   }
-  // Nodes start sooner from the bundle, which pays only for many files.
+  // Nodes start faster from the bundle, but building it pays off only for many files.
   if (files.length >= FILES_MIN && existsSync('build.js'))
     spawnSync(process.execPath, ['build.js'], { stdio: 'inherit' })
   for (const file of files.filter((each) => !existsSync(compiledOf(each))))
@@ -82,7 +85,7 @@ function findTests(): string[] {
 const compiledOf = (file: string): string =>
   join(COMPILED_DIRECTORY, file.slice(SOURCE_DIRECTORY.length + 1).replace(/\.ts$/, '.js'))
 
-/** The longest come first, as far as that is known. */
+/** Groups files into batches, with those known to be slowest first. */
 function batchesOf(files: readonly string[]): string[][] {
   const batches: string[][] = []
   const open = new Map<string, string[]>()
@@ -97,8 +100,8 @@ function batchesOf(files: readonly string[]): string[][] {
 }
 
 /**
- * Runs files in one process, until one fails, and takes them out of `files`. How the process ends counts for the last
- * of them. It leads a process group, whose remaining processes are ended afterwards.
+ * Runs files in one process, until one fails, and takes them out of `files`. The exit status is attributed to the last
+ * file. The process leads a process group, whose remaining processes are ended afterwards.
  */
 async function runBatch(files: string[]): Promise<void> {
   const env: NodeJS.ProcessEnv = { ...process.env, NO_COLOR: '1' }

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { SUITES } from './suites.js'
 import type { SuiteRow } from './suites.js'
 
-/** Only so many characters of a suite's output are kept for the summary, the newest ones. */
+/** Only this many characters of a suite's output are kept for the summary, the newest ones. */
 const OUTPUT_SIZE_MAX = 4 * 1024 * 1024
 
 interface Outcome {
@@ -18,14 +18,14 @@ interface Outcome {
 
 /**
  * Linux shares the processors between sessions before it looks at the priority of a process, and each suite is a
- * session. So that needs the lowest priority too.
+ * session. So the session's autogroup needs the lowest priority too.
  */
 const LOWEST_PRIORITY = '{ renice -n 19 -p $$; echo 19 >/proc/self/autogroup; } >/dev/null 2>&1; '
 
-/** Each ends the processes of a suite that is running. */
+/** For each running suite, a function that stops its processes. */
 const stops = new Set<(signal: NodeJS.Signals) => void>()
 
-/** @param isBeside whether other suites run meanwhile. Its output then comes in one piece, at its end */
+/** @param isBeside whether other suites run meanwhile. If so, the suite's output is buffered until it ends */
 async function run(name: string, args: readonly string[], isBeside: boolean): Promise<Outcome> {
   const { command, minutesMax } = SUITES[name] as SuiteRow
   if (!isBeside) console.log(`== ${name}`)

@@ -7,11 +7,11 @@ export interface SuiteRow {
   readonly about: string
   /** A shell command. If its last line is `N passed, N failed`, that counts; otherwise its exit code does. */
   readonly command: string
-  /** It is stopped after so many minutes, unless it was given arguments. */
+  /** The suite's timeout in minutes. It does not apply if the suite was given arguments. */
   readonly minutesMax: number
   /**
-   * It only computes, so a busy machine cannot make it fail. It runs beside the suites that are named after it, on the
-   * processor time that they leave while they wait.
+   * Set for a CPU-bound suite that a busy machine cannot make fail. It runs beside the suites that are named after it,
+   * on the processor time that they leave while they wait.
    */
   readonly isBackground?: true
 }
@@ -31,7 +31,7 @@ const simulate = (clusterSeeds: string, oneDiskCount: number): string =>
     .map((flags) => `node --max-semi-space-size=32 dist/sim/main.js ${flags}`)
     .join(' && ')
 
-/** What differs between versions of Node.js: the native module, sockets, libp2p, child processes. */
+/** Tests of the parts that differ between versions of Node.js: the native module, sockets, libp2p, child processes. */
 const NODE24_TESTS = 'sim/kernel process/cluster-life level/level-disk transport/conformance http/data sockets/tls/'
 
 export const SUITES: Readonly<Record<string, SuiteRow>> = {

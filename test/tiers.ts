@@ -1,7 +1,7 @@
 /** Which test files `npm test` leaves out. It runs all others, and has five minutes for them on two cores. */
 export type Tier = 'quick' | 'slow' | 'long'
 
-/** `npm run suite -- slow`, which CI runs. Each is the beginning of a path below `test`. */
+/** The files of `npm run suite -- slow`, which CI runs, as path prefixes below `test`. */
 const SLOW: readonly string[] = [
   'server/access/fuzz.',
   'server/access/process/',
@@ -33,8 +33,6 @@ const SLOW: readonly string[] = [
   'node/kept-copies.',
   'node/outdated-maps.',
   'node/rolling-deploy.',
-  'node/peer-manager.',
-  'node/scaling.',
   'node/scaling-file.',
   'node/unusable-copies.',
   'node/keyspace-notifications.',
@@ -68,8 +66,10 @@ const SLOW: readonly string[] = [
   'process/large-values.',
   'process/leaving.',
   'process/memory-limit.',
+  'process/moving-cluster.',
   'process/relocation.',
   'process/small-disk.',
+  'process/two-halves.',
   'core/replication/chaos.',
   'protocols/fuzz.',
   'net/transport/robustness.',
@@ -86,7 +86,7 @@ const SLOW: readonly string[] = [
   'net/transport/strangers.'
 ]
 
-/** `npm run suite -- long`, which runs with the rest. */
+/** The files of `npm run suite -- long`, which is part of the tier `rest`. */
 const LONG: readonly string[] = [
   'client/backup/collections.',
   'core/cluster-map/founding-exploration.',
@@ -111,9 +111,7 @@ const LONG: readonly string[] = [
   'node/without-copies.',
   'overview/simulated.',
   'process/machine-lost-page.',
-  'process/moving-cluster.',
   'process/two-clusters.',
-  'process/two-halves.',
   'server/redis/process/outage.',
   'sim/kept-seeds.',
   'sim/lying-membership.',
@@ -124,8 +122,8 @@ const LONG: readonly string[] = [
 ]
 
 /**
- * Files that measure or change their whole process, and so share it with no other. So do all in a folder named
- * `process`.
+ * Files that measure or change process-wide state, and so need a process of their own. So do all files in a folder
+ * named `process`.
  */
 const APART: readonly string[] = ['runtime/']
 

@@ -1,6 +1,6 @@
 import { Options, UsageError } from '../support/options.js'
 
-/** `run` returns the figures, or throws. */
+/** `run` returns a summary of its measurements, or throws if the claim is false. */
 export type Check = readonly [claim: string, run: () => Promise<string>]
 
 /**

@@ -8,8 +8,8 @@ import { join, resolve } from 'node:path'
 import { run } from './redis/programs.js'
 
 /**
- * What a suite fetches is kept here for its next run. Below `test`, the compiler, the linter and the architecture tests
- * would meet it.
+ * The directory that caches a suite's downloads between runs. It is outside `test`, so that the compiler, the linter
+ * and the architecture tests ignore it.
  */
 export const cacheOf = (suite: string): string => resolve(`node_modules/.cache/gokeydb-${suite}`)
 

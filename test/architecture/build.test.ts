@@ -60,7 +60,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
     expect.not(existsSync(join(root, 'dist/test/a.js')))
   })
 
-  test('fails for as long as a source has a mistake in its syntax', () => {
+  test('fails for as long as a source has a syntax error', () => {
     write('src/program/program.ts', 'export const = 1')
     for (const attempt of ['first', 'second'])
       expect.match(node('build.js'), /^failed: src\/program\/program.ts\(1,/, attempt)

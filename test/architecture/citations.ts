@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 
 /**
- * A cited document, perhaps followed by quoted headings in it, such as `docs/internals/measured.md`, "A paused reader".
+ * A cited document, perhaps followed by quoted headings in it, such as `docs/internals/measurements.md`, "A paused reader".
  */
 const CITATION = /(?<![\w./-])([\w./-]+\.md)\b`?((?:,? (?:and )?"[^"]+")*)/g
 

@@ -6,7 +6,7 @@ import { RULES } from './layers.js'
 import { readTexts } from './sources.js'
 
 const INDEX = 'docs/README.md'
-/** What one reads in ten minutes. */
+/** About ten minutes of reading. */
 const DESIGN_WORDS_MAX = 2500
 
 suite('the Markdown files', ({ test }) => {

@@ -4,7 +4,7 @@ import { readTexts } from './sources.js'
 /** Words that mark an error as one that Redis does not have. */
 const OWN_WORDS =
   /_MAX|Max\b|at most|too (?:large|long|many|much)|exceed|this (?:node|port)|GoKeyDB|nothing was changed/
-/** These have such words, but reject no write that Redis would execute. */
+/** These messages match `OWN_WORDS`, but reject no write that Redis would execute. */
 const ALLOWED = /unknown subcommand|CONFIG SET|no eviction|sentinel|value must between/i
 
 const findSilentErrors = (source: string): string[] =>

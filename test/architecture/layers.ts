@@ -145,7 +145,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   // the library's interface also runs in browsers, so it takes only files that import nothing
   'client/database': { modules: [], files: PORTABLE_FILES, packages: [], pure: false },
-  // a client speaks only HTTP, and knows nothing of a node's inside. Of node:http it imports only types
+  // a client speaks only HTTP, and knows nothing of a node's internals. Of node:http it imports only types
   'client/http': {
     modules: ['client/database'],
     files: [...PORTABLE_FILES, 'src/core/placement/key-bucket.ts'],
@@ -193,7 +193,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     packages: ['node:', 'commander'],
     pure: false
   },
-  // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
+  // the web UI runs in a browser, where it may read the wall clock. Like any client, it knows only the HTTP API
   page: {
     modules: ['overview', 'ports', 'client/lab'],
     files: ['src/overview/words.ts'],
@@ -241,9 +241,9 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * The files that may read the time of day: to show it to people, and to detect that the machine was suspended. The time
- * of day jumps when the clock is set, so no decision may depend on it, except whether a certificate is valid: that is
- * written in dates.
+ * The files that may read the wall clock: to show it to people, and to detect that the machine was suspended. The wall
+ * clock jumps when it is set, so no decision may depend on it, except whether a certificate is valid: that is written
+ * in dates.
  */
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/clock.ts',

@@ -180,7 +180,7 @@ suite('the test runner', ({ test }) => {
     { limitMs: LIMIT_MS }
   )
 
-  test('lets the files of a folder share a process, and goes on in another after one has failed or died', () => {
+  test('lets the files of a folder share a process, and continues in another after one has failed or died', () => {
     const counts = (count: number): string =>
       `suite('x', (s) => { s.test('a', () => { expect.is(globalThis.count = (globalThis.count ?? 0) + 1, ${count}) }) })`
     const root = plant(

@@ -41,7 +41,7 @@ suite('the runner of suites', ({ test }) => {
     expect.equal([code, lines.at(-1)], [0, '4 passed, 0 failed'])
   })
 
-  test('goes on after every kind of failure, and repeats them at the end', () => {
+  test('continues after every kind of failure, and lists the failures at the end', () => {
     const { code, lines } = run('some', 'dies', 'hangs', 'counts')
     expect.equal([code, lines.at(-1)], [1, '10 passed, 6 failed'])
     expect.match(
@@ -56,7 +56,7 @@ suite('the runner of suites', ({ test }) => {
     expect.ok(lines.includes('priority 19'))
   })
 
-  test('passes arguments on to one suite, and refuses a name that it does not know', () => {
+  test('passes arguments on to one suite, and rejects a name that it does not know', () => {
     expect.equal(run('echoes', '--keys', 'a b').lines.slice(1, 3), ['<--keys>', '<a b>'])
     expect.is(run('nothing').code, 1)
   })

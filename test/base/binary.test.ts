@@ -92,7 +92,7 @@ suite('the protobuf wire format: numbers', ({ test }) => {
     expect.is(reader.uint(), 7)
   })
 
-  test('a varint above 2^53 - 1 is refused, in any encoding', () => {
+  test('a varint above 2^53 - 1 is rejected, in any encoding', () => {
     for (const bytes of [
       'ffffffffffffff1f', // 2^54 - 1
       '8080808080808010', // 2^53
@@ -107,7 +107,7 @@ suite('the protobuf wire format: numbers', ({ test }) => {
     expect.is(readerOf('8080808080808000').varint(), 0)
   })
 
-  test('a truncated varint is refused', () => {
+  test('a truncated varint is rejected', () => {
     for (const bytes of ['', '80', 'ffff', 'ffffffffffffff', '80808080808080']) {
       expect.throws(() => readerOf(bytes).varint(), isDecodeError, bytes)
     }
@@ -158,7 +158,7 @@ suite('the protobuf wire format: bytes and text', ({ test }) => {
     expect.is(reader.string(10), 'a\ufffdb')
   })
 
-  test('malformed UTF-8 is refused as text and as bytes that should be text', () => {
+  test('malformed UTF-8 is rejected as text and as bytes that should be text', () => {
     for (const bytes of ['80', 'c0af', 'c3', 'eda080', 'f4908080', 'f8888080', '61ff']) {
       const field = new Writer().bytes(1, Buffer.from(bytes, 'hex')).finish()
       const text = new Reader(field)
@@ -174,7 +174,7 @@ suite('the protobuf wire format: bytes and text', ({ test }) => {
     expect.is(Buffer.from(reader.utf8(9)).toString(), 'ä€😀')
   })
 
-  test('a length beyond the message or the limit is refused', () => {
+  test('a length beyond the message or the limit is rejected', () => {
     const reader = readerOf('0a0361')
     reader.field()
     expect.throws(() => reader.bytes(), isDecodeError)
@@ -189,7 +189,7 @@ suite('the protobuf wire format: bytes and text', ({ test }) => {
     expect.is(exact.bytes(3).length, 3)
   })
 
-  test('a value of another wire type than expected is refused', () => {
+  test('a value of another wire type than expected is rejected', () => {
     const varint = readerOf('0801')
     varint.field()
     expect.throws(() => varint.bytes(), isDecodeError)
@@ -317,7 +317,7 @@ suite('the protobuf wire format: messages', ({ test }) => {
     }
   })
 
-  test('truncated unknown fields, groups, reserved wire types and impossible field numbers are refused', () => {
+  test('truncated unknown fields, groups, reserved wire types and impossible field numbers are rejected', () => {
     for (const bytes of [
       '50',
       '5080',

@@ -3,7 +3,7 @@ import { expect, suite } from '../harness.js'
 
 const WORDS = ['port', 'p2p_port', 'bind_ip', 'hosts', 'listen', 'secret-file']
 
-suite('did you mean', ({ test }) => {
+suite('"did you mean" suggestions', ({ test }) => {
   for (const [word, meant] of [
     ['prot', 'port'],
     ['ports', 'port'],

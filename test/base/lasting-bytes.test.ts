@@ -1,8 +1,8 @@
 import { lastingBytes } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 
-suite('lasting bytes', ({ test }) => {
-  test('stay as they were given, whatever comes later', () => {
+suite('long-lived bytes', ({ test }) => {
+  test('are not changed by later allocations', () => {
     const sizes = Array.from({ length: 300 }, (_, at) => (at * 613) % 4096)
     const kept = sizes.map((size, at) => {
       const given = Buffer.alloc(size + 1, at).subarray(1)

@@ -2,7 +2,7 @@ import { LeakyCounter } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('leaky counter', ({ test }) => {
-  test('bad time adds up to a limit, and good time pays it off down to 0', () => {
+  test('adds up faulty time to a limit, and drains to 0 during healthy time', () => {
     const counter = new LeakyCounter(1000, 10)
     const steps: Array<[step: () => void, ms: number]> = [
       [() => counter.payOff(5000), 0],

@@ -13,7 +13,7 @@ suite('multiaddrs', ({ test }) => {
     expect.equal(withoutPeer(circuit), circuit)
   })
 
-  test('loopback is only told by a node that has nothing better', () => {
+  test('a node announces a loopback address only if it has no better one', () => {
     expect.equal(told('/ip4/127.0.0.1', '/ip6/::1', '/ip4/10.0.0.1'), ['/ip4/10.0.0.1'])
     expect.equal(told('/ip4/127.0.0.1'), ['/ip4/127.0.0.1'])
     expect.equal(told('/ip6/::1', '/ip6/fe80::1'), ['/ip6/::1', '/ip6/fe80::1'])

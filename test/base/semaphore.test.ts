@@ -11,7 +11,7 @@ suite('semaphore', ({ test }) => {
     const steps: Array<[step: () => unknown, resumed: string, held: number, waitingCount: number]> = [
       [() => semaphore.acquire(6, a as Waiter), 'a', 6, 0],
       [() => semaphore.acquire(6, b as Waiter), 'a', 6, 1],
-      [() => semaphore.acquire(1, c as Waiter), 'a', 6, 2], // it would fit, but b was first
+      [() => semaphore.acquire(1, c as Waiter), 'a', 6, 2], // c would fit, but b is first in the queue
       [() => expect.is(semaphore.cancel(b as Waiter), true), 'ac', 7, 0],
       [() => expect.is(semaphore.cancel(c as Waiter), false), 'ac', 7, 0],
       [() => semaphore.take(8), 'ac', 15, 0],
@@ -43,7 +43,7 @@ suite('semaphore', ({ test }) => {
     expect.equal(events, ['in', 'out', 'in', 'out'])
   })
 
-  test('goes on after a waiter has thrown', () => {
+  test('continues after a waiter has thrown', () => {
     const semaphore = new Semaphore(() => true)
     const resume = (): void => {
       throw new Error('planted')

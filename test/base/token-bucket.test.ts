@@ -9,7 +9,7 @@ suite('token bucket', ({ test }) => {
       [0, 7, 0, false],
       [0, 1, 0.25, false],
       [500, 0, -0.25, false],
-      [250, 0, -0.25, false], // an older time adds nothing
+      [250, 0, -0.25, false], // an earlier timestamp adds no tokens
       [500, 1000, 5.25, false],
       [5750, 0, 0, false],
       [60_000, 0, -1.75, true]

@@ -3,10 +3,13 @@ import { median } from '../support/statistics.js'
 import { pairRatios } from './report.js'
 import type { Row } from './runner.js'
 
-/** Move this forward after a gain. It stays where it is otherwise, so that small losses add up until they show. */
-export const BASELINE_COMMIT = 'e8b7e449'
+/** Advance the baseline only after a speedup, so that small regressions accumulate until they are detected. */
+export const BASELINE_COMMIT = '94c602bd'
 
-/** When a round counts as lost, by the ratio of the working tree to the baseline. The p99 is the noisiest. */
+/**
+ * The thresholds at which a round counts as lost, as the ratio of the working tree to the baseline. The p99 is the
+ * noisiest.
+ */
 const TOLERANCES = [
   { metric: 'perSecond', name: 'rate', isLoss: (ratio: number) => ratio < 0.95 },
   { metric: 'serverCpuUs', name: 'CPU time', isLoss: (ratio: number) => ratio > 1.05 },

@@ -64,7 +64,7 @@ const FIRST_PER_SECOND = 500
 
 /** Takes the samples of one workload on one system. */
 interface Sampler {
-  /** Runs the load for about a second. @returns whether the system needs more */
+  /** Runs the load for about a second. @returns whether the system needs more warm-up */
   warmUp?(): Promise<boolean>
   sample(seconds: number): Promise<Sample | undefined>
   close?(): Promise<void> | undefined

@@ -1,4 +1,4 @@
-/** What can be measured. A new figure is a row of `WORKLOADS`. */
+/** The benchmark's workloads. A new figure is a row of `WORKLOADS`. */
 import { VALUE_BYTES } from '../support/requests.js'
 import { importLoad, scanLoad } from './clients/command-line.js'
 import { failoverLoad, httpLoad } from './clients/http.js'
@@ -9,7 +9,7 @@ import type { Workload } from './runner.js'
 
 type Prepare = Workload['prepare']
 
-/** Over HTTP, or else through the Redis protocol. */
+/** A set or get workload over HTTP if the system has it, otherwise through the Redis protocol. */
 const plain =
   (operation: 'set' | 'get', connections: number, valueBytes = VALUE_BYTES): Prepare =>
   ({ http, redisPorts }) => {

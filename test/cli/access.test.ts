@@ -2,8 +2,8 @@ import { plainIfLocal } from '../../src/cli/asking/ask-node.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
 
-suite('what the command line presents to a node', ({ test }) => {
-  test("is --data, else GOKEYDB_TOKEN, else GOKEYDB_DATA, and never a node's own variable", () => {
+suite('the credentials that the command line presents to a node', ({ test }) => {
+  test("are --data, else GOKEYDB_TOKEN, else GOKEYDB_DATA, and never a node's own variable", () => {
     const accessOf = (line: string, env: Record<string, string>): unknown =>
       Reflect.get(parseCommandLine(line.split(' '), env), 'access')
     const both = { GOKEYDB_TOKEN: 'gkdb_a', GOKEYDB_DATA: 'variable' }
@@ -20,7 +20,7 @@ suite('what the command line presents to a node', ({ test }) => {
     }
   })
 
-  test('goes without TLS only to a loopback address', () => {
+  test('are sent without TLS only to a loopback address', () => {
     const local = ['https://127.0.0.1:1', 'https://127.9.9.9:1', 'https://[::1]:1', 'https://localhost:1']
     const others = [
       'https://10.0.0.1:1',

@@ -40,7 +40,7 @@ const WITHOUT_ADDRESS = [
   'export'
 ]
 
-/** The nodes that a line names, or its problems. */
+/** The nodes that a line names, or its errors. */
 function urlsOf(line: string, env: Environment = {}): unknown {
   const parsed = parseCommandLine(line.split(' '), env)
   if (parsed.kind === 'usage-error') return parsed.problems.map(formatProblem).join()
@@ -63,7 +63,7 @@ suite('the node that a command talks to', ({ test }) => {
     }
   })
 
-  test('may be an argument, which counts before the variable and contradicts --url', () => {
+  test('may be an argument, which overrides the variable and conflicts with --url', () => {
     for (const line of WITH_ADDRESS) {
       expect.is(urlsOf(`${line} c:3`, { GOKEYDB_URL: 'a:1' }), 'http://c:3', line)
       expect.is(urlsOf(`${line} c:3 --url b:2`), '--url: the node is also named by an argument; keep one', line)
@@ -98,7 +98,7 @@ suite('the node that a command talks to', ({ test }) => {
     )
   })
 
-  test('is the first of several that answers', () =>
+  test('is the first of several that responds', () =>
     answering(
       () => [200, { partitions: [] }],
       async (url) => {

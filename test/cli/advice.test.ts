@@ -51,7 +51,7 @@ suite('advice below the table of members', ({ test }) => {
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0 }), [NOT_YET])
   })
 
-  test("does not say that a node may be lost below a new node's warning that copies are missing", () => {
+  test("does not say that a node may be lost below a new node's warning that replicas are missing", () => {
     for (const missingCopies of [undefined, 2]) {
       const reasons = [`copies: ${newcomerText(missingCopies)}`] // the node's own text, because the advice recognises it by its first words
       expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), [
@@ -61,7 +61,7 @@ suite('advice below the table of members', ({ test }) => {
     }
   })
 
-  test('names each missing member, and the command to use if that member is lost for good', () => {
+  test('names each missing member, and the command to use if that member is lost permanently', () => {
     expect.equal(advice(members('alive', 'unknown', 'dead', 'awaited'), { failureTolerance: 0 }), [
       'b cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
       'c cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=c',
@@ -70,7 +70,7 @@ suite('advice below the table of members', ({ test }) => {
     ])
   })
 
-  test('does not ask to start a member whose successor is waiting, and says how to remove a name that is not used', () => {
+  test('does not suggest starting a member whose successor is waiting, and says how to remove a name that is not used', () => {
     const [a, b, c] = members('alive', 'dead', 'awaited') as [AdvisedMember, AdvisedMember, AdvisedMember]
     expect.equal(
       advice([a, b, { ...c, replicas: 0 }, { name: 'b', health: 'alive', peer: 'new', memberId: null }], {}),
@@ -81,7 +81,7 @@ suite('advice below the table of members', ({ test }) => {
     )
   })
 
-  test("suggests neither starting members nor a recovery if they refuse this node's secret", () => {
+  test("suggests neither starting members nor a recovery if they reject this node's secret", () => {
     const reasons = [`masters: b, c cannot be reached: ${WRONG_SECRET}`]
     expect.not.match(
       advice(members('alive', 'unknown', 'unknown'), { reasons, partitions: { count: 4, masterless: 4 } }).join(),
@@ -148,7 +148,7 @@ suite('advice below the table of members', ({ test }) => {
     )
   })
 
-  test('says why the asked node is not ready, and that its disk is nearly full', () => {
+  test('says why the queried node is not ready, and that its disk is nearly full', () => {
     expect.equal(advice(members('alive'), { reasons: ['admitted: why'], storage: { freeSpace: 'short' } }), [
       'a is not ready: admitted: why',
       'the disk of a is nearly full: free some space, or delete keys'

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
-/** The answer to one request; undefined: the server closes the connection without an answer. */
+/** The response to one request; undefined: the server closes the connection without a response. */
 export type Answer = readonly [status: number, body: unknown] | undefined
 
 /** Starts an HTTP server on a free port of the loopback address, runs `use` with its address, and stops the server. */

@@ -7,7 +7,7 @@ const member = (number: number, fields: object = {}): { http: string; health: st
   ...fields
 })
 
-suite('the nodes at which a command goes on', ({ test }) => {
+suite('the nodes to which a command fails over', ({ test }) => {
   test('are only members, since they get the token: none that is revoked, has left or was never admitted', () => {
     const members = [
       member(1),

@@ -42,7 +42,7 @@ suite('gokeydb check', ({ test }) => {
       ))
   }
 
-  test('gives up on an answer that never ends', async () => {
+  test('times out on a response that never ends', async () => {
     const server = createServer((socket) => {
       socket
         .on('error', () => {})

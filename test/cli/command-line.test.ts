@@ -142,13 +142,13 @@ suite('the command line', ({ test }) => {
   }
 
   for (const { line, problems } of WRONG) {
-    test(`refuses "${line}"`, () => {
+    test(`rejects "${line}"`, () => {
       const found = problemsOf(words(line))
       expect.equal(found.toSorted(), problems.toSorted())
     })
   }
 
-  test('refuses every flag in every command that it does not belong to, and in no other', () => {
+  test('rejects every flag in every command that it does not belong to, and in no other', () => {
     for (const command of COMMAND_NAMES.filter((name) => name !== 'sim')) {
       for (const [name, { value }] of allFlags(COMMANDS)) {
         const problems = problemsOf([command, value === undefined ? `--${name}` : `--${name}=1`])
@@ -168,7 +168,7 @@ suite('the command line', ({ test }) => {
         expect.is(value === undefined, all.get(name)?.value === undefined, `${command} --${name}`)
   })
 
-  test('asks for the help of the command that is named, or for a completion', () => {
+  test('requests the help of the command that is named, or a completion', () => {
     expect.equal(
       ['--help', 'scale 8 -h', '-help leave', 'scael -h', 'completion zsh'].map((line) =>
         parseCommandLine(words(line), {})
@@ -215,7 +215,7 @@ suite('the command line', ({ test }) => {
     )
   })
 
-  test('asks for help and version with one dash or two, or a letter', () => {
+  test('requests help and version with one dash or two, or a letter', () => {
     expect.equal(
       ['-help', '--help', '-h', 'start -h', 'scale0 --help'].map((line) => parseCommandLine(words(line), {}).kind),
       ['help', 'help', 'help', 'help', 'help']

@@ -39,7 +39,7 @@ suite('gokeydb config', ({ test }) => {
     )
   })
 
-  test('says that the origins are unknown if the coordinator has not answered', () => {
+  test('says that the origins are unknown if the coordinator has not responded', () => {
     const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: null, file: null }]
     expect.match(
       renderConfig({ node: 'b', confirmed: false, changing: false, settings, requests: [] }, 'b:1'),

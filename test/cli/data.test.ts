@@ -70,7 +70,7 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
 
 suite('the arguments of the data commands', ({ test }) => {
   for (const [line, problem] of WRONG) {
-    test(`"${line}" is refused`, () => {
+    test(`"${line}" is rejected`, () => {
       const command = parseCommandLine(line.split(' '), {})
       expect.equal(command.kind === 'usage-error' ? command.problems.map(formatProblem) : command.kind, [problem])
     })
@@ -237,7 +237,7 @@ suite('a data command', ({ test }) => {
     })
   })
 
-  test('that watches prints the position only with the last change of a transaction, so that going on from it skips none', async () => {
+  test('that watches prints the position only with the last change of a transaction, so that resuming from it skips none', async () => {
     const changes = ['a', 'b'].map((key) => ({ key, kind: 'delete', revision: 9 }))
     await withFakeNodes(1, [reply(200, `id: 9\ndata: ${JSON.stringify({ changes })}\n\n`)], async ([url = '']) => {
       const { out } = await runInProcess(['watch', '--json', '--limit=1', '--url', url])

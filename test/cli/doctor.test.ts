@@ -28,7 +28,7 @@ const DISK = {
 }
 const withDisk = (change: object): Partial<Machine> => ({ examine: () => Promise.resolve({ ...DISK, ...change }) })
 
-/** The exit code and the codes of the problems, except for that of NTP, which depends on the machine. */
+/** The exit code and the codes of the errors, except for that of NTP, which depends on the machine. */
 async function problemsOf(
   flags: readonly string[],
   machine: Partial<Machine> = withDisk({}),
@@ -60,11 +60,11 @@ async function problemsOf(
 const ANY_PORTS = ['--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0']
 
 suite('gokeydb doctor, before a node starts', ({ test }) => {
-  test('finds nothing if all is well', async () => {
+  test('finds nothing if the setup is healthy', async () => {
     expect.is(await problemsOf(ANY_PORTS), '')
   })
 
-  test('reports every mistake of the configuration', async () => {
+  test('reports every error in the configuration', async () => {
     expect.is(
       await problemsOf(['--port', '99999', '--partitions', '3']),
       'critical configuration_invalid, critical configuration_invalid'
@@ -230,7 +230,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     )
   })
 
-  test('names the data and the secrets that other users may use, with commands that mend that', async () => {
+  test('names the data and the secrets that other users may use, with commands that fix that', async () => {
     const root = join(temporaryDirectory(), "it's here")
     const at = (name: string): string => join(root, name)
     await writeSelfSigned({ hosts: [], directory: root, days: 365 })
@@ -280,7 +280,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
 })
 
 suite('gokeydb doctor, with an address', ({ test }) => {
-  test('is critical if no node answers, or it refuses', async () => {
+  test('is critical if no node responds, or the node rejects the request', async () => {
     expect.is(await problemsOf([String(await freePorts(1))]), 'critical no_answer')
     await answering(
       () => [401, { error: { message: 'no' } }],

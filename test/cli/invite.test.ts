@@ -1,4 +1,4 @@
-/** What an invite holds, and which settings it gives a node. */
+/** Tests the contents of an invite, and the settings that it gives a node. */
 import { readFileSync } from 'node:fs'
 import { toClusterId } from '../../src/base/index.js'
 import { parseCommandLine, resolveStart } from '../../src/cli/index.js'
@@ -49,7 +49,7 @@ suite('an invite', ({ test }) => {
     expect.is((parseInvite(text) as Invite).multiaddrs.length, 1)
   })
 
-  test('is refused for a directory of another cluster', async () => {
+  test('is rejected for a directory of another cluster', async () => {
     const invite = parseInvite(inviteOf(member('own', ['10.0.0.1']))) as Invite
     const taken = takeInvite(invite, {
       directory: temporaryDirectory(),
@@ -73,7 +73,7 @@ suite('an invite', ({ test }) => {
     }
   })
 
-  test('gives its node the secret until that is removed, and the address to listen on for good', async () => {
+  test('gives its node the secret until that is removed, and the address to listen on permanently', async () => {
     const [directory, text] = [temporaryDirectory(), inviteOf(member('own', ['10.0.0.1']))]
     const start = async (args: readonly string[], environment: Environment = {}): Promise<unknown[]> => {
       const command = parseCommandLine([...args, '--data', directory], environment)

@@ -17,7 +17,7 @@ suite('--join', ({ test }) => {
     ])
   })
 
-  test('refuses what has no host or no usable port, and URLs, which name a port for clients', () => {
+  test('rejects what has no host or no usable port, and URLs, which name a port for clients', () => {
     for (const address of ['9080', ':9080', 'a', 'a:0', 'a:65536', '::1:9080', '10.0.1:9080', 'http://a:8080'])
       expect.is(joined(address), undefined, address)
   })

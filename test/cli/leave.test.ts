@@ -4,7 +4,7 @@ import { answering } from './answering.js'
 import type { Answer } from './answering.js'
 
 /**
- * Runs `use` with a fake node that gives the answers one after another, and then repeats the last one. Returns the
+ * Runs `use` with a fake node that gives the responses one after another, and then repeats the last one. Returns the
  * requests.
  */
 async function answeringInTurn(answers: readonly Answer[], use: (url: string) => Promise<void>): Promise<string[]> {
@@ -65,7 +65,7 @@ suite('gokeydb leave', ({ test }) => {
     ])
   })
 
-  test('without a name in the command, the asked node leaves, and the output shows the name from its answer', async () => {
+  test('without a name in the command, the queried node leaves, and the output shows the name from its response', async () => {
     let lines: string[] = []
     const asked = await answeringInTurn(
       [members(), [200, { member: 'other', leaving: true }], [200, { members: [] }]],
@@ -77,7 +77,7 @@ suite('gokeydb leave', ({ test }) => {
     expect.match(lines[1] ?? '', /^other is no longer a member/)
   })
 
-  test('without a name in the command, a node that is not a member is not asked to leave, and the next command is named', async () => {
+  test('without a name in the command, a node that is not a member is not told to leave, and the next command is named', async () => {
     for (const [health, next] of [
       ['dead', 'leave ADDRESS -node=c'],
       ['alive', 'members ADDRESS']
@@ -112,7 +112,7 @@ suite('gokeydb leave', ({ test }) => {
     )
   })
 
-  test('a member that was dead when the asked node started is declared lost, as is a name that no node has used', async () => {
+  test('a member that was dead when the queried node started is declared lost, as is a name that no node has used', async () => {
     for (const gone of [
       { peer: 'P2', health: 'unknown' },
       { peer: '', health: 'unknown' }
@@ -183,7 +183,7 @@ suite('gokeydb leave', ({ test }) => {
     }
   })
 
-  test('a name that no copies wait for is not reported as free while the asked node has not heard of its removal', async () => {
+  test('a name that no replicas wait for is not reported as free while the queried node has not heard of its removal', async () => {
     const unused = members({ name: 'b c', peer: '', memberId: 2, replicas: 0, leaving: false })
     await answeringInTurn([unused, leaving, unused, members()], async (url) => {
       expect.equal((await said(url, 'b c')).slice(-2), ['b c is no longer a member', REPLACE])
@@ -219,7 +219,7 @@ suite('gokeydb leave', ({ test }) => {
     )
   })
 
-  test('if the asked node does not answer, the suggested command names the member, so that no other node leaves in its place', async () => {
+  test('if the queried node does not respond, the suggested command names the member, so that no other node leaves in its place', async () => {
     await answeringInTurn([undefined], async (url) => {
       expect.match((await said(url)).pop() ?? '', /^failed: no node answers .*: gokeydb leave HOST:PORT -node=NAME$/)
       expect.match((await said(url, 'c')).pop() ?? '', /^failed: no node answers .*: gokeydb leave HOST:PORT -node=c$/)
@@ -229,7 +229,7 @@ suite('gokeydb leave', ({ test }) => {
     })
   })
 
-  test('names other members with copies that cannot be reached, if nothing moves, and then suggests no recovery', async () => {
+  test('names other members with replicas that cannot be reached, if nothing moves, and then suggests no recovery', async () => {
     const others = [
       { name: 'away', peer: 'P3', memberId: 3, health: 'dead', replicas: 2 },
       { name: 'replaced', peer: 'P4', memberId: 4, health: 'dead', replicas: 0 }
@@ -250,7 +250,7 @@ suite('gokeydb leave', ({ test }) => {
     }
   })
 
-  test('a refusal is shown with the message of the node', async () => {
+  test('a rejection is shown with the message of the node', async () => {
     await answeringInTurn(
       [members(), [409, { error: { code: 'change_refused', message: 'the cluster was not changed: why' } }]],
       async (url) => {
@@ -259,7 +259,7 @@ suite('gokeydb leave', ({ test }) => {
     )
   })
 
-  test('an answer in another format does not count as success', async () => {
+  test('a response in another format does not count as success', async () => {
     for (const answer of [
       [503, { error: { code: 'overloaded', message: 'busy' } }],
       [200, '<html>'],

@@ -5,7 +5,7 @@ import { formatProblem, NODES_MAX } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 import { oneFile } from './one-file.js'
 
-/** Resolves `local --data /d …`, and leaves on `disk` what a start would. */
+/** Resolves `local --data /d …`, and writes to `disk` the files that a real start would. */
 function start(disk: Map<string, string>, ...args: string[]): LocalResult {
   const command = parseCommandLine(['local', '--data=/d', ...args], {})
   if (command.kind !== 'local') throw new Error(JSON.stringify(command))
@@ -48,11 +48,11 @@ suite('local without a file', ({ test }) => {
     expect.match(shown(start(disk, '--nodes=3')), /^--nodes: is 3, but the cluster in \/d has 4 nodes/)
   })
 
-  test('refuses the data of a cluster that has its own file', () => {
+  test('rejects the data of a cluster that has its own file', () => {
     expect.match(shown(start(new Map([['/d/node1', '']]))), /^\/d: holds nodes of a configuration file/)
   })
 
-  test('refuses a bad number of nodes', () => {
+  test('rejects a bad number of nodes', () => {
     for (const count of ['0', '-1', '2.5', 'three', String(NODES_MAX + 1)])
       expect.match(shown(start(new Map(), `--nodes=${count}`)), /^--nodes: must be a whole number from 1 to \d+, found/)
   })

@@ -99,13 +99,13 @@ suite('gokeydb members', ({ test }) => {
     )
   })
 
-  test('asks a node over HTTP', async () => {
+  test('queries a node over HTTP', async () => {
     await answered(200, JSON.stringify({ members: [MEMBER] }), async (url) => {
       expect.match(await membersText(url), /^node1 \* +alive +1m5s/m)
     })
   })
 
-  test('says which members were silent or not asked, and whose disk is full, also as JSON', async () => {
+  test('says which members were unresponsive or not queried, and whose disk is full, also as JSON', async () => {
     const other = { ...MEMBER, self: false }
     const members = [
       MEMBER,
@@ -129,7 +129,7 @@ suite('gokeydb members', ({ test }) => {
     )
   })
 
-  test('names the member to restart once, if the cluster follows an older file, whether the asked node is ready or not', async () => {
+  test('names the member to restart once, if the cluster follows an older file, whether the queried node is ready or not', async () => {
     // test/node/succession.test.ts checks that the node uses these first words.
     const detail = 'the cluster follows an older file; restart a'
     for (const reasons of [[], [`copies: ${detail}`]]) {
@@ -143,7 +143,7 @@ suite('gokeydb members', ({ test }) => {
     }
   })
 
-  test('fails if there is no answer, or if the answer is not from a GoKeyDB node', async () => {
+  test('fails if there is no response, or if the response is not from a GoKeyDB node', async () => {
     await answered(200, '<html>', async (url) => {
       expect.match(await problemOf(membersText(url)), /does not answer like a GoKeyDB node \(HTTP 200\)/)
     })

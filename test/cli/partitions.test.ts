@@ -36,11 +36,11 @@ suite('gokeydb partitions', ({ test }) => {
     ])
   })
 
-  test('says so if the asked node has no cluster', () => {
+  test('says so if the queried node has no cluster', () => {
     expect.match(renderPartitions([], 'host:1'), /belongs to no cluster yet/)
   })
 
-  test('asks a node over HTTP, and prints a table or JSON', () =>
+  test('queries a node over HTTP, and prints a table or JSON', () =>
     answering(
       (request) => [200, request === 'GET /v1/partitions' ? { partitions: [CONFIRMED] } : {}],
       async (url) => {
@@ -49,7 +49,7 @@ suite('gokeydb partitions', ({ test }) => {
       }
     ))
 
-  test('fails if the answer is not from a GoKeyDB node', () =>
+  test('fails if the response is not from a GoKeyDB node', () =>
     answering(
       () => [200, '<html>'],
       async (url) => {

@@ -29,7 +29,7 @@ suite('lines of a stream', ({ test }) => {
     expect.equal(split(), [])
   })
 
-  test('are cut off after 64 KiB', () => {
+  test('are truncated after 64 KiB', () => {
     expect.equal(
       split('x'.repeat(40_000), 'x'.repeat(40_000), 'y\nz').map((line) => line.length),
       [65_536, 1]
@@ -170,7 +170,7 @@ suite('local', ({ test }) => {
     expect.match(result.nodes[4]?.dataDirectory ?? '', /\/D\/node5$/)
   })
 
-  test('refuses an invalid file, and reports each problem once', () => {
+  test('rejects an invalid file, and reports each error once', () => {
     expect.equal(problems(resolve(SAMPLE.replace('nodes: 4', 'nodes: 5'))), [
       'c.yaml:2:10: cluster.nodes must be a power of two from 1 to 1024 (the nearest are 4 and 8), found 5'
     ])
@@ -179,7 +179,7 @@ suite('local', ({ test }) => {
     ])
   })
 
-  test('refuses the option to leave the cluster, since it stops all nodes together', () => {
+  test('rejects the option to leave the cluster, since it stops all nodes together', () => {
     const command = parseCommandLine(['local', '-config=c.yaml'], { GOKEYDB_LEAVE: '1' })
     if (command.kind !== 'local') throw new Error(JSON.stringify(command))
     expect.match(
@@ -188,7 +188,7 @@ suite('local', ({ test }) => {
     )
   })
 
-  test('refuses a file for several machines if nodes would share a port on this one', () => {
+  test('rejects a file for several machines if nodes would share a port on this one', () => {
     const text = `cluster: {nodes: 2}\nnetwork:\n  hosts: {a: 10.0.0.1, b: 10.0.0.2}\n`
     expect.match(problems(resolve(text)).join(), /gives HTTP port 8080 to several of them/)
     expect.match(

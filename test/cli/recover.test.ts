@@ -64,14 +64,14 @@ suite('gokeydb recover', ({ test }) => {
     ])
   })
 
-  test('fails with the reason of a refusal, or if it takes too long', async () => {
+  test('fails with the reason of a rejection, or if it takes too long', async () => {
     expect.equal((await run([409, { error: { message: 'd cannot be reached either' } }])).lines, [
       'failed: d cannot be reached either'
     ])
     expect.match((await run(undefined, [1])).lines.at(-1) ?? '', /^failed: some partitions still have no master/)
   })
 
-  test('if no node answers, suggests a command that names the same nodes', async () => {
+  test('if no node responds, suggests a command that names the same nodes', async () => {
     let gone = ''
     await answering(
       () => undefined,

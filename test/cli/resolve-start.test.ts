@@ -292,7 +292,7 @@ suite('the node to start', ({ test }) => {
     expect.is(right('--port 0 --redis-port 0').redisPort, 0)
   })
 
-  test('falls back to no secret only if that is asked for', () => {
+  test('falls back to no secret only if that is requested', () => {
     expect.is(right('--secret-file=key').fallback, undefined)
     expect.equal(right('--secret-file=key', { GOKEYDB_CLUSTER_FALLBACK_WITHOUT_SECRET: 'true' }).fallback, {
       secret: undefined
@@ -443,7 +443,7 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
 
 suite('an invalid start', ({ test }) => {
   for (const { line, env, problems } of WRONG) {
-    test(`is refused: ${line === '' ? JSON.stringify(env) : line}`, () => {
+    test(`is rejected: ${line === '' ? JSON.stringify(env) : line}`, () => {
       expect.equal(wrong(line, env), problems)
     })
   }

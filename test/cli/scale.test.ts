@@ -190,7 +190,7 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal(told.drawn, [progressBar(RUNNING), progressBar(RUNNING)])
   })
 
-  test('fails with the reason if the plan is cancelled or refused', async () => {
+  test('fails with the reason if the plan is cancelled or rejected', async () => {
     expect.is(
       (await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, CANCELLING, CANCELLED])).lines.pop(),
       `failed: ${headlineOf(CANCELLED)}`
@@ -230,7 +230,7 @@ suite('gokeydb scale', ({ test }) => {
     expect.not.ok(running.asked.some((request) => request.startsWith('POST')))
   })
 
-  test('continues if the answer to its request was lost and the retry is refused', async () => {
+  test('continues if the response to its request was lost and the retry is rejected', async () => {
     let tries = 0
     const { lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, RUNNING, DONE], () =>
       ++tries === 1 ? undefined : [409, { error: { message: 'a plan runs' } }]
@@ -239,7 +239,7 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal(lines.slice(2), [PROGRESS, END])
   })
 
-  test('asks another member once the given node no longer answers', async () => {
+  test('fails over to another member once the given node stops responding', async () => {
     const told = new Told()
     await answering(
       (request) => (request === 'GET /v1/members' ? [200, { members: [] }] : [200, DONE]),
@@ -268,7 +268,7 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal([told.lines.length, told.lines[3]], [4, END])
   })
 
-  test('does not turn to a peer that is no member, which would get the token', async () => {
+  test('does not fail over to a non-member, which would get the token', async () => {
     const asked: string[] = []
     await answering(
       (request) => void asked.push(request),
@@ -288,7 +288,7 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal(asked, [])
   })
 
-  test('gives up after a minute without an answer, and at once if there never was one', async () => {
+  test('fails after a minute without a response, and at once if there never was one', async () => {
     let answerCount = 0
     const told = new Told()
     await answering(
@@ -317,7 +317,7 @@ suite('gokeydb scale', ({ test }) => {
     expect.match(unanswered.lines.join(), /^failed: no node answers at http:.*ECONNREFUSED.*gokeydb scale HOST:PORT$/)
   })
 
-  test('if no node answers, suggests a command that does the same at another address', async () => {
+  test('if no node responds, suggests a command that does the same at another address', async () => {
     let gone = ''
     await answering(
       () => undefined,
@@ -363,7 +363,7 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal([...shown.asked, ...proposed.asked], ['GET /v1/cluster/plan', 'GET /v1/cluster/plan?partitions=8'])
   })
 
-  test('fails if the answer is not from a GoKeyDB node', async () => {
+  test('fails if the response is not from a GoKeyDB node', async () => {
     const told = new Told()
     await answering(
       (request) => (request === 'GET /v1/members' ? [200, { members: [] }] : [200, {}]),

@@ -16,7 +16,7 @@ const DONE: MemberProgress = {
   omittedCount: 0
 }
 
-/** Runs the command against members a, b, … that always give the same answers. */
+/** Runs the command against members a, b, … that always give the same responses. */
 function scrubbed(...answers: Array<Partial<MemberProgress> | 'silent' | 'absent'>): Promise<ScrubResult> {
   let nowMs = 0
   const members = answers.map((answer, at) => ({
@@ -32,7 +32,7 @@ function scrubbed(...answers: Array<Partial<MemberProgress> | 'silent' | 'absent
 }
 
 suite('gokeydb scrub', ({ test }) => {
-  test('counts repaired damage as whole', async () => {
+  test('counts repaired damage as intact', async () => {
     const finding = { kind: 'damaged', state: 'repaired', reason: 'a bad checksum', db: 0, key: 'k' } as const
     expect.equal(resultLines(await scrubbed({}, { findings: [finding] })), [
       'repaired on b: database 0, key k (a bad checksum)',
@@ -47,14 +47,14 @@ suite('gokeydb scrub', ({ test }) => {
     expect.is(resultLines(result)[0], 'lost: database 3, key a\\nb')
   })
 
-  test('says how to learn the key of a collection that has lost a piece', async () => {
+  test('says how to learn the key of a collection that has lost a record', async () => {
     const findings = [{ kind: 'damaged', state: 'lost', reason: '', db: 3, bucket: 7 }] as const
     const lines = resultLines(await scrubbed({ findings, damagedCount: 1 }))
     expect.is(lines[0], 'lost: database 3, a piece of a collection in bucket 7')
     expect.match(lines.join('\n'), 'gokeydb export --skip-lost')
   })
 
-  test('gives up members that do not finish, and says why', async () => {
+  test('stops waiting for members that do not finish, and says why', async () => {
     const result = await scrubbed({}, 'absent', 'silent', { leftCount: 2, waitingCount: 2 }, { uncomparedCount: 1 })
     expect.is(result.outcome, 'incomplete')
     expect.equal(resultLines(result).slice(0, -1), [

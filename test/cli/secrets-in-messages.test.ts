@@ -4,11 +4,14 @@ import type { Environment } from '../../src/cli/index.js'
 import { formatProblem, parseConfig } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 
-/** As from base64, from a hex dump, and from a person. Each has `MARK` in all parts into which YAML could cut it. */
+/**
+ * The test secrets resemble base64, hex and a passphrase. Each contains `MARK` in every part into which YAML could
+ * split it.
+ */
 const MARK = 'zq8k'
 const SECRETS = ['Xzq8k3Jv9/Lzq8kPx7+w==', '/Xzq8k3Jv9Lw', 'a7zq8k0c4e19b2d6', 'my zq8k horse, zq8k staple']
 
-/** All that the program would print about a start. */
+/** Everything that the program would print for this start command. */
 function printed(args: readonly string[], file = '', env: Environment = {}): string {
   const command = parseCommandLine(args, env)
   const result =

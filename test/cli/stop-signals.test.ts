@@ -81,7 +81,7 @@ const DRAINS =
   'info: this node is stopping, but keeps serving until load balancers have had time to notice; a second signal ends the wait'
 const STAYS = 'warn: this node stops without having left its cluster: it stays a member'
 
-suite('the end of a node', ({ test }) => {
+suite('the shutdown of a node', ({ test }) => {
   test('is a graceful stop, and then the exit of the process', async () => {
     const it = new Process(false)
     it.stopSignals.signal('SIGTERM')
@@ -92,7 +92,7 @@ suite('the end of a node', ({ test }) => {
     expect.equal(it.reasons, ['stopping (SIGTERM)', 'stopped (SIGTERM)'])
   })
 
-  test('begins with SIGHUP too, but is never hurried by it', () => {
+  test('begins with SIGHUP too, but is never expedited by it', () => {
     for (const [leaves, drainMs, events] of [
       [false, 0, ['stop']],
       [false, 3000, [DRAINS, 'drain']],
@@ -156,7 +156,7 @@ suite('the end of a node', ({ test }) => {
     expect.equal(it.events, ['stop', 'fail: stopping took longer than 10000 ms'])
   })
 
-  test('waits for a leaving node to hand over its data, longer than a stop may take', () => {
+  test('waits for a leaving node to transfer its data, longer than a stop may take', () => {
     const it = new Process(true)
     it.stopSignals.signal('SIGTERM')
     it.decide(undefined)
@@ -224,7 +224,7 @@ suite('the check whether a node can still leave', ({ test }) => {
     return problems.pop()
   }
 
-  test('fails if the node was asked to stay, or if the coordinator does not answer', () => {
+  test('fails if the node was told to stay, or if the coordinator does not respond', () => {
     expect.equal([{ leaving: false }, { leaving: true }].map(checkAs), [undefined, undefined])
     expect.is(checkAs({ leaving: false }), 'it was asked to stay')
     node.mode = { kind: 'fails', detail: { code: 'not_ready', reason: 'no coordinator' } }

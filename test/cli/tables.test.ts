@@ -6,7 +6,7 @@ import { expect, suite } from '../harness.js'
 const widthOf = (text: string): number => Math.max(...text.split('\n').map(({ length }) => length))
 
 suite('within 100 columns', ({ test }) => {
-  test('a table goes on with its widest cell in further lines, and loses nothing', () => {
+  test('a table wraps its widest cell, and loses nothing', () => {
     const names = Array.from({ length: 20 }, (_, index) => `node${index + 10}`)
     expect.equal(
       tableText([
@@ -22,7 +22,7 @@ suite('within 100 columns', ({ test }) => {
     )
   })
 
-  test('a listing of keys cuts its values, and says how long they are', () => {
+  test('a listing of keys truncates its values, and says how long they are', () => {
     const value = Buffer.alloc(5000, 'v')
     for (const row of [
       ['key', value],
@@ -35,7 +35,7 @@ suite('within 100 columns', ({ test }) => {
     }
   })
 
-  test("the doctor's sentences go on below their beginning", () => {
+  test("the doctor's sentences wrap with a hanging indent", () => {
     const { text } = reportOf([diagnosesOf('disk').warning('code', 'what '.repeat(30), 'next '.repeat(30))], false)
     expect.ok(widthOf(text) <= 100, text)
     expect.match(text, /^WARNING {3}disk {11}what.*\n {25}what[^]*\n {25}-> next.*\n {28}next/)

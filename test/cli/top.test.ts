@@ -64,7 +64,7 @@ suite('a frame of gokeydb top', ({ test }) => {
     }
   })
 
-  test('shows the judgement, the plan, the dead one of 50 nodes and the hot keys on 80 by 24', () => {
+  test('shows the health status, the plan, the dead one of 50 nodes and the hot keys on 80 by 24', () => {
     const text = textOf(picture, 80, 23)
     for (const part of [
       /^WARNING: n42 is dead/m,
@@ -78,7 +78,7 @@ suite('a frame of gokeydb top', ({ test }) => {
     expect.match(text, '\\xff\\x07')
   })
 
-  test('does not present an old judgement as the present one', () => {
+  test('does not present a stale health status as current', () => {
     expect.match(textOf({ ...picture, trouble: 'gone' }, 80, 23), /^NO CONTACT: gone\nLast known: n42 is dead/m)
   })
 })

@@ -25,7 +25,7 @@ suite('the memory of a node', ({ test }) => {
     ])
   })
 
-  test('is refused if it is too little or has no unit', () => {
+  test('is rejected if it is too little or has no unit', () => {
     for (const text of ['255MiB', '256', '0', 'much', '-1GiB'])
       expect.match(String(read(text)), /storage\.memory must be a size of at least 256MiB with its unit/, text)
   })

@@ -168,7 +168,7 @@ suite('a secret file', ({ test }) => {
     )
   })
 
-  test('is refused if it is missing, empty or too long', () => {
+  test('is rejected if it is missing, empty or too long', () => {
     const fail = (path: string): string => {
       throw Object.assign(new Error(`ENOENT: ${path}`), { code: 'ENOENT' })
     }

@@ -5,8 +5,7 @@ import { problemsOf, SAMPLE } from './sample.js'
 const MULTIADDR = '/ip4/10.0.0.4/tcp/9080'
 
 /**
- * Each row makes the sample file invalid by replacing `from` with `to`, and lists all the problems that must be
- * reported.
+ * Each row makes the sample file invalid by replacing `from` with `to`, and lists all the errors that must be reported.
  */
 const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; problems: string[] }> = [
   {
@@ -539,7 +538,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
 
 suite('an invalid configuration', ({ test }) => {
   for (const { name, from, to, problems } of WRONG) {
-    test(`is refused for ${name}, with its position`, () => {
+    test(`is rejected for ${name}, with its position`, () => {
       const text = SAMPLE.replace(from, to)
       expect.is.not(text, SAMPLE)
       const found = problemsOf(text)
@@ -552,7 +551,7 @@ suite('an invalid configuration', ({ test }) => {
     })
   }
 
-  test('has all its problems reported at once, in the order of the file', () => {
+  test('has all its errors reported at once, in the order of the file', () => {
     const text = `cluster:
   nodes: 6
   master_slaves:
@@ -581,7 +580,7 @@ extra: 1
   })
 })
 
-/** Files that are not valid YAML, or that exceed a limit. Each gives one problem, and no crash. */
+/** Files that are not valid YAML, or that exceed a limit. Each gives one error, and no crash. */
 const MALFORMED: ReadonlyArray<{ name: string; text: string; problem: RegExp }> = [
   { name: 'an unclosed list', text: 'cluster:\n  nodes: [4', problem: /^2:12 YAML syntax: / },
   { name: 'a tab for indentation', text: 'cluster:\n\tnodes: 4', problem: /^2:1 YAML syntax: Tabs/ },
@@ -615,7 +614,7 @@ const MALFORMED: ReadonlyArray<{ name: string; text: string; problem: RegExp }> 
 
 suite('a malformed file', ({ test }) => {
   for (const { name, text, problem } of MALFORMED) {
-    test(`is refused for ${name}`, () => {
+    test(`is rejected for ${name}`, () => {
       const problems = problemsOf(text)
       expect.ok(
         problems.some((each) => problem.test(each)),

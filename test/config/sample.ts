@@ -17,14 +17,14 @@ network:
   bind_ip: 0.0.0.0
 `
 
-/** Parses a valid file. If it is invalid, the test fails with the problems. */
+/** Parses a valid file. If it is invalid, the test fails with the errors. */
 export function parseRight(text: string, overrides: readonly KeyOverride[] = []): ClusterConfig {
   const result = parseConfig(text, 'c.yaml', overrides)
   if (!result.ok) throw new Error(result.problems.map(formatProblem).join('\n'))
   return result.config
 }
 
-/** The problems of a file, as `line:column message`. */
+/** The errors of a file, as `line:column message`. */
 export function problemsOf(text: string, overrides: readonly KeyOverride[] = []): string[] {
   const result = parseConfig(text, 'c.yaml', overrides)
   return result.ok

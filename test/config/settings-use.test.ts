@@ -70,7 +70,7 @@ function uses(source: string, name: string): boolean {
 }
 
 suite('the row of a setting', ({ test }) => {
-  test('says where cluster.expect is used, which a file refuses', () => {
+  test('says where cluster.expect is used, which a file rejects', () => {
     const { usedIn, usedAs } = SETTINGS['cluster.expect']
     const alone = standaloneSettings(undefined, [{ key: 'cluster.expect', source: '--expect', rank: 2, texts: ['3'] }])
     expect.is(alone.ok && alone.settings.expectedCount, 3)

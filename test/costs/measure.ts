@@ -85,7 +85,10 @@ async function runClients(world: World, node: VirtualNode, operation: Operation,
   assert(isComplete, `only ${succeededCount} of ${load.count} operations succeeded`)
 }
 
-/** Frames count until the last response, bytes until all replicas have them, and disks until all is written back. */
+/**
+ * Measures the costs of `work`. Frames are counted until the last response, bytes until all replicas have them, and
+ * disk writes until write-back ends.
+ */
 async function countCosts(world: World, count: number, work: () => Promise<void>): Promise<Costs> {
   const sumLogs = (name: keyof SegmentDisk['logTotals']): number =>
     world.running().reduce((sum, { disk }) => sum + (disk instanceof SegmentDisk ? disk.logTotals[name] : NaN), 0)
@@ -120,7 +123,7 @@ export async function measureCosts(seed = 'costs'): Promise<CostTable> {
     const node = findEntryNode(world, partitions)
     for (const [name, operation] of Object.entries(OPERATIONS)) {
       for (const load of LOADS) {
-        // Otherwise the number of heartbeats during a load would depend on the loads before it.
+        // Starts at a full second, so that the number of heartbeats during a load does not depend on earlier loads.
         await world.run(1000 - (world.nowMs % 1000))
         const costs = await countCosts(world, load.count, () => runClients(world, node, operation, load))
         table.set(`${name} partitions=${partitions} clients=${load.clientCount}`, costs)

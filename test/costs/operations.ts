@@ -22,7 +22,7 @@ const command =
       done(typeof replyOf(result) === 'number')
     )
 
-/** They run in this order, so `get` and `delete` find the keys of `set`. */
+/** The measured operations. They run in this order, so `get` and `delete` find the keys of `set`. */
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
   set: (node, number, done) =>
     node.write({ op: 'set', key: keyOf(number), value: VALUE }, OPTIONS, ({ kind }) => done(kind === 'set')),

@@ -3,13 +3,13 @@ export const RECORDED_PATH = 'test/costs/recorded.txt'
 
 const COLUMNS = ['frames', 'messages', 'sentBytes', 'fsyncs', 'logBytes'] as const
 
-/** Per operation, summed over all nodes. */
+/** The costs of one operation, summed over all nodes. */
 export type Costs = Readonly<Record<(typeof COLUMNS)[number], number>>
 export type CostTable = ReadonlyMap<string, Costs>
 
 /** The bounds, as multiples of the recorded cost. Below the lower one, the upper one would hide a regression. */
 const FACTOR = { min: 0.8, max: 1.1 }
-/** For costs near zero, which one heartbeat or write-back would move by more than a tenth. */
+/** Absolute tolerances for costs near zero, which one heartbeat or write-back would change by more than a tenth. */
 const SLACK: Costs = { frames: 0.01, messages: 0.01, sentBytes: 4, fsyncs: 0.01, logBytes: 4 }
 
 const round = (cost: number): number => Number(cost.toPrecision(3))

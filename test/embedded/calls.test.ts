@@ -11,7 +11,7 @@ const setOf = (value: string): Call => ({
   transaction: { database: 0, checks: [], operations: [{ op: 'set', key: 'k', value }] }
 })
 
-/** Calls whose worker has all that it may have: four large writes. */
+/** A call queue whose worker is at its limit, with four large writes in flight. */
 function busy(): { calls: Calls; sent: Command[]; first: Array<Promise<unknown>> } {
   const sent: Command[] = []
   const calls = new Calls(
@@ -53,7 +53,7 @@ suite('the calls of a host', ({ test }) => {
     expect.equal(sent.at(-1), { kind: 'cancel', id: 4 })
   })
 
-  test('are repeated by the worker only while they have certainly changed nothing', async () => {
+  test('are retried by the worker only while they have certainly changed nothing', async () => {
     const codes = ['no_quorum', 'write_unknown', 'forbidden']
     const clear = (_request: unknown, _options: unknown, answer: (found: object) => void): void => {
       answer({ kind: 'failed', detail: { code: codes.shift() } })

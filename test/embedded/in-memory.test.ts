@@ -10,11 +10,11 @@ const isAddonLoaded = (): boolean =>
   )
 
 suite('a store in memory', ({ test }) => {
-  test('frees what is overwritten, refuses values beyond its budget, and takes them again after deletes', async () => {
+  test('frees what is overwritten, rejects values beyond its budget, and takes them again after deletes', async () => {
     const db = await open({ memory: '256MiB' })
     const trySet = (key: string): Promise<string> => db.set(key, VALUE).then(() => 'stored', String)
     try {
-      void db.watch({ prefix: '' })[Symbol.asyncIterator]().next() // so there is a history
+      void db.watch({ prefix: '' })[Symbol.asyncIterator]().next() // makes the node keep a watch history
       for (let count = 0; count < 200; count++) await db.set('same', VALUE)
       let count = 0
       while (count < 200 && (await trySet(`key${count}`)) === 'stored') count++
@@ -29,7 +29,7 @@ suite('a store in memory', ({ test }) => {
   })
 
   test('has no address for peers, warns of nothing, and serves its reports', async () => {
-    const wasAddonLoaded = isAddonLoaded() // by another file's tests in this process
+    const wasAddonLoaded = isAddonLoaded() // another test file in this process may have loaded it
     const warnings: string[] = []
     const note = (message: string): unknown => warnings.push(message)
     const db = await open({ port: 0, logLevel: 'warn', logger: { debug: note, info: note, warn: note, error: note } })

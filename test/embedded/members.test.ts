@@ -8,7 +8,7 @@ const tuning = { electionTimeoutMs: 30_000 }
 
 suite('embedded members', ({ test }) => {
   test(
-    'say why they cannot join, hand over at close, and refuse to run alone afterwards',
+    'say why they cannot join, transfer leadership at close, and refuse to run alone afterwards',
     async () => {
       const path = temporaryDirectory()
       const first = await open({ path, name: 'first', listen: '127.0.0.1:0', secret: 's', partitions: 2, tuning })
@@ -59,7 +59,7 @@ suite('embedded members', ({ test }) => {
   )
 
   test(
-    'without copies need no directory, pass requests and watches on, and are gone after close',
+    'without replicas need no directory, pass requests and watches on, and are gone after close',
     async () => {
       const path = temporaryDirectory()
       const warnings: string[] = []

@@ -49,7 +49,7 @@ suite('the options of open', ({ test }) => {
     expect.equal(fields.sort(), OPTION_NAMES.toSorted())
   })
 
-  test('ask for no file and no port by default', () => {
+  test('use no file and no port by default', () => {
     const { isInMemory, hasNoHttpPort, redisPort, listen, partitions } = openSettings({ join: [] })
     expect.equal([isInMemory, hasNoHttpPort, redisPort, listen, partitions], [true, true, undefined, [], 1])
   })

@@ -65,7 +65,7 @@ suite('TestClock', ({ test }) => {
     await clock.advance(1)
   })
 
-  test('a directory, another kind of clock and a step back are refused', async () => {
+  test('a directory, another kind of clock and a step back are rejected', async () => {
     const clock = new TestClock()
     expect.match(
       await open({ clock, path: 'unused' }).then(() => '', String),

@@ -8,7 +8,7 @@ import { expect, suite } from '../harness.js'
 import { getKey, temporaryDirectory } from '../process/processes.js'
 
 suite('a node in a thread', ({ test }) => {
-  test('serves the ports that it is asked for, and survives its logger', async () => {
+  test('serves the requested ports, and survives its logger', async () => {
     const lines: string[] = []
     const log = (message: string): Promise<never> => {
       if (lines.push(message) % 2 === 0) throw new Error('a broken logger')

@@ -24,14 +24,14 @@ suite('EVAL', ({ test, before, after }) => {
       ['MGET a a1', '["x", nil]']
     ]))
 
-  test('runs in a transaction, and calls what only its own node can answer', async () => {
+  test('runs in a transaction, and calls what only its own node can serve', async () => {
     const text =
       "return {redis.call('INCR', 'n'), redis.call('KEYS', 'm'), redis.call('BLPOP', 'l', 0), #redis.call('TIME')}"
     const replies = await fixture.connect().pipeline(['SET m 1', 'MULTI', script(text), 'INCR n', 'EXEC'])
     expect.is(replies.at(-1), '[[1, ["m"], nil, 2], 2]')
   })
 
-  test('refuses what a script may not call', () =>
+  test('rejects what a script may not call', () =>
     converse(fixture.connect(), [
       [['EVAL_RO', "redis.call('DEL', 'a')", 0], /^-ERR Write commands are not allowed/],
       [['EVAL_RO', "redis.call('PUBLISH', 'c', 1)", 0], /^-ERR Write commands are not allowed/],
@@ -92,7 +92,7 @@ suite('EVAL', ({ test, before, after }) => {
     expect.is(await subscriber.reply(), '["message", "c", "kept"]')
   })
 
-  test("has its client's rights, for each key and channel", () =>
+  test("has its client's permissions, for each key and channel", () =>
     withGuarded({ node: fixture.node, redis: { database: 1 } }, ({ connect, grant }) =>
       converse(connect(), [
         [['AUTH', grant('some', { read: ['r*'], write: ['w*'], mayRunScripts: true })], '+OK'],

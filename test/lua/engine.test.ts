@@ -1,4 +1,4 @@
-/** The replies here are those of Redis 7.0.15, unless a script is refused what Redis allows. */
+/** The expected replies are those of Redis 7.0.15, except where GoKeyDB rejects something that Redis allows. */
 import { errorReply, status } from '../../src/core/programs/index.js'
 import { expect, suite } from '../harness.js'
 import { Scripts } from './scripts.js'

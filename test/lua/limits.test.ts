@@ -1,4 +1,6 @@
-/** Each script here ends by itself, in Redis too. It is stopped because its step has little work left. */
+/**
+ * Each script here would terminate by itself, in Redis too. It is aborted because its step has little work budget left.
+ */
 import { expect, suite } from '../harness.js'
 import { Scripts } from './scripts.js'
 
@@ -64,7 +66,7 @@ suite('the limits of a Lua script', ({ test }) => {
       `local t, s = ${table}, ('x'):rep(1024):rep(${kib}) for i = 1, ${count} do t[i] = s .. i end`
     for (const table of ['{}', 'ARGV']) {
       const fresh = new Scripts()
-      // After this collection, Lua's next one is due at twice as much.
+      // After this collection, Lua's next one is due when the heap has doubled.
       fresh.run(`${filling(table, 400, 64)} collectgarbage()`)
       expect.is(fresh.run(`${filling('{}', 40, 1024)} return 1`), 1, table)
     }
@@ -83,7 +85,7 @@ suite('the limits of a Lua script', ({ test }) => {
     ])
   })
 
-  test('forget the texts that were not used for longest', () => {
+  test('evict the least recently used scripts', () => {
     const { engine } = new Scripts()
     for (let count = 0; count < 20; count++) {
       engine.add(String(count), ' '.repeat(2 ** 20))

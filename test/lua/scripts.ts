@@ -3,10 +3,10 @@ import type { Reply, ScriptCall } from '../../src/core/programs/index.js'
 import { LuaEngine } from '../../src/lua/index.js'
 import { expect } from '../harness.js'
 
-/** An engine whose commands reply with their own words. */
+/** A Lua engine whose Redis commands echo their arguments. */
 export class Scripts {
   readonly engine: LuaEngine
-  /** That of the last script. */
+  /** The work meter of the last script. */
   work = new Work()
   readonly #sums = new Map<string, string>()
 
@@ -34,7 +34,7 @@ export class Scripts {
     }
   }
 
-  /** Each script with its reply, or a pattern of it. */
+  /** Runs each script, and compares its reply with the expected value or pattern. */
   check(cases: ReadonlyArray<readonly [text: string, reply: Reply | RegExp]>): void {
     for (const [text, expected] of cases) {
       const reply = this.run(text)

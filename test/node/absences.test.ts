@@ -9,7 +9,7 @@ const one = toMemberId(1)
 const other = toMemberId(2)
 const first = toGeneration(1)
 
-suite('members that disappear and return again and again', ({ test }) => {
+suite('flapping members', ({ test }) => {
   /**
    * Member `one` is alternately absent and present, absent first. `spells` are the durations, in ms. Member `other` is
    * always present.

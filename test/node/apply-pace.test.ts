@@ -90,7 +90,7 @@ suite('a slave that has paused', ({ test }) => {
     expect.is(pace.allowance(other), Infinity)
   })
 
-  test('refuses only a snapshot that lacks some of its buckets', () => {
+  test('rejects only a snapshot that lacks some of its buckets', () => {
     const conflictUpTo = (last: number): string =>
       new RecoveredGroups({ replicas: {} } as never).bucketConflict(slaveWith(0), { first: 0, last } as never) ?? ''
     expect.match(conflictUpTo(511), 'is still applying its log')

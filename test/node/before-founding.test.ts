@@ -4,7 +4,7 @@ import { expect, suite } from '../harness.js'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e']
 
-suite('a node whose cluster is not founded yet', ({ test }) => {
+suite('a node whose cluster is not bootstrapped yet', ({ test }) => {
   test('gives one reason, which names the first listed node that it cannot reach now', async () => {
     const world = new World({ seed: 'before founding' })
     for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1 }))

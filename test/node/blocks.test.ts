@@ -1,4 +1,7 @@
-/** How blocks get into a log. What they do there is checked by `test/core/kv/blocks.test.ts`, and by the simulator. */
+/**
+ * Tests how blocks are proposed. How they are applied is checked by `test/core/kv/blocks.test.ts`, and by the
+ * simulator.
+ */
 import { bucketOf } from '../../src/core/placement/index.js'
 import type { BlockAnswer, StoreApi } from '../../src/ports/index.js'
 import { encodeSavedKeys } from '../../protocols/kv/index.js'
@@ -11,7 +14,7 @@ import { called, valueAt } from './store-world.js'
 const DATABASE = 1
 const BUCKET = bucketOf(Buffer.from('any'), DATABASE)
 
-/** The keys are `slot:1000` and so on. Without a value they are deletions. */
+/** Builds a block with the keys `slot:1000` and so on. Without a value they are deletions. */
 function blockOf(slot: number, deadlineMs: number, count: number, value?: string, bucket: number = BUCKET): Block {
   const keys = Array.from({ length: count }, (_, at) => ({
     bucket,
@@ -38,7 +41,7 @@ async function cluster(): Promise<{ world: World; deadlineMs: number }> {
 }
 
 suite('blocks', ({ test }) => {
-  test('pass through a member without copies, are checked there, and only delete on full disks', async () => {
+  test('pass through a member without replicas, are checked there, and only delete on full disks', async () => {
     const { world, deadlineMs } = await cluster()
     const node = world.startWithoutCopies('app')
     expect.ok(await world.until(() => node.driver?.readiness().ready === true, 10_000))
@@ -55,7 +58,7 @@ suite('blocks', ({ test }) => {
     expect.match(await told({ ...blockOf(1, deadlineMs, 2), sequence: 2 }), '"deleted":2')
   })
 
-  test('go together on a quiet cluster, and one by one beside busy clients', async () => {
+  test('are proposed together on a quiet cluster, and one by one beside busy clients', async () => {
     const { world, deadlineMs } = await cluster()
     let [sentCount, answeredCount] = [0, 0]
     const send = (): void => {

@@ -5,7 +5,7 @@ import { foundKey } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('a walk over buckets', ({ test }) => {
-  test('reads whole numbers of keys, and no more buckets than the share of matching keys suggests', () => {
+  test('reads an integer number of keys, and no more buckets than the share of matching keys suggests', () => {
     const buckets = Array.from({ length: 256 }, (_, at) => toBucket(at))
     const limits = { span: spanOf({}), reverse: false, after: undefined, countMax: 2000, bytesMax: Infinity }
     const walk = new BucketWalk(limits, buckets, () => 230)

@@ -8,7 +8,7 @@ import { peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { fakeCalls } from './fake-context.js'
 
-/** What happens to an unanswered call that is opened at 0 ms, with a deadline at 250 ms. */
+/** The events of a call that gets no response. It is opened at 0 ms, with a deadline at 250 ms. */
 function historyOf(pace: Schedule['pace'], everyMs: number): string {
   const history: string[] = []
   const calls = new OpenCalls({ nextId: idsFrom(7), everyMs, pace })
@@ -26,7 +26,7 @@ function historyOf(pace: Schedule['pace'], everyMs: number): string {
 }
 
 suite('calls between nodes', ({ test }) => {
-  test('are repeated with one id until their deadline, at the pace of their kind', () => {
+  test('are retried with one id until their deadline, on the schedule of their kind', () => {
     expect.is(historyOf('at-once', Infinity), '7 at 0, opened, over at 250')
     expect.is(historyOf('at-once', 200), '7 at 0, opened, 7 at 200, over at 250')
     expect.is(historyOf('at-tick', 200), 'opened, 7 at 0, 7 at 200, over at 250')

@@ -122,7 +122,7 @@ class Nodes {
 }
 
 suite('map changes that clients request', ({ test }) => {
-  test('are answered when the coordinator has applied them, not when it receives the request', () => {
+  test('are acknowledged when the coordinator has applied them, not when it receives the request', () => {
     const nodes = new Nodes()
     const { answers } = nodes.ask(4, 2)
     nodes.deliver(1)
@@ -173,7 +173,7 @@ suite('map changes that clients request', ({ test }) => {
     expect.is(nodes.sent.length, 0)
   })
 
-  test('are refused if the map or the coordinator forbids them, or if clients may not request them', () => {
+  test('are rejected if the map or the coordinator forbids them, or if clients may not request them', () => {
     const nodes = new Nodes()
     nodes.objection = 'too few are there'
     const { answers } = nodes.ask(1, 2)
@@ -228,7 +228,7 @@ suite('map changes that clients request', ({ test }) => {
     expect.equal(answers, [{ kind: 'timeout', unchanged: false }])
   })
 
-  test('are reported as certainly not made if no other node could be asked', () => {
+  test('are reported as certainly not made if no other node could be contacted', () => {
     const nodes = new Nodes()
     nodes.coordinator = undefined
     nodes.isAlone = true
@@ -260,7 +260,7 @@ suite('map changes that clients request', ({ test }) => {
     nodes.restart(4)
     const { answers } = nodes.ask(4, 3)
     nodes.sent.length = 0
-    nodes.at(1).tick(300) // node 1 answers the request of node 4's earlier process
+    nodes.at(1).tick(300) // node 1 responds to the request of node 4's earlier process
     nodes.deliver(300)
     expect.equal(answers, [])
   })

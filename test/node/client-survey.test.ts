@@ -6,7 +6,7 @@ import { grown } from './scaling-world.js'
 const named = (name: string, id = 1): NamedClient => ({ id, address: 'h:1', name, database: 0, user: 'u', details: '' })
 
 suite('the named clients of a cluster', ({ test }) => {
-  test('are asked for anew each time, within a size and a time', async () => {
+  test('are collected anew for each request, within size and time limits', async () => {
     const world = await grown('named clients', 'abc', 1)
     const reports: NamedClientsReport[] = []
     const ask = (): void => world.node('a').driver?.namedClients((report) => reports.push(report))

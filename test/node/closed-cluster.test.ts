@@ -1,6 +1,5 @@
 /**
- * What outsiders and former members can do to a cluster that admits only invited nodes, and what must not happen to its
- * own nodes.
+ * Tests an invite-only cluster: non-members and former members cannot harm it, and its own nodes are not locked out.
  */
 import { silentLogger, toBatchNumber, toEpoch } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
@@ -28,7 +27,7 @@ suite('a closed cluster', ({ test }) => {
     expect.ok(mapOn(world, 'c').epoch < NEWER)
   })
 
-  test('refuses a false signature at once, also from a peer that claims a newer map', async () => {
+  test('rejects a false signature at once, also from a peer that claims a newer map', async () => {
     const world = await grown('false', 'abc', 1)
     await filled(world, 1)
     const given = await invite(world, 'a', 'one')
@@ -74,7 +73,7 @@ suite('a closed cluster', ({ test }) => {
     await isReady(world, 'd')
   })
 
-  test('leaves no rights to the members that a recovery has removed', async () => {
+  test('leaves no permissions to the members that a recovery has removed', async () => {
     const world = await grown('recovered', 'abc', 1)
     await filled(world, 1)
     await invite(world, 'a', 'closes')
@@ -111,7 +110,7 @@ suite('a closed cluster', ({ test }) => {
     expect.equal(world.node('a').driver?.accessList()?.admission?.revoked, [first, second])
   })
 
-  test('advises to move the only copy of a partition before its node is revoked', async () => {
+  test('advises to move the only replica of a partition before its node is revoked', async () => {
     const world = await grown('one copy', 'ab', 2, { replicas: 1 })
     expect.ok(await world.until(() => placedOn(world, 'a') === 'ab', 60_000))
     await world.run(5000)
@@ -176,7 +175,7 @@ suite('a closed cluster', ({ test }) => {
     }
   })
 
-  test('believes no invite that a revoked member has signed, although the map still lists that member', async () => {
+  test('trusts no invite that a revoked member has signed, although the map still lists that member', async () => {
     const world = await grown('signer', 'abc', 1)
     const given = await invite(world, 'b', 'one')
     world.crash('c')

@@ -1,4 +1,4 @@
-/** What tests of invites and revoked nodes do to a simulated cluster. */
+/** Helpers for testing invites and revoked nodes in a simulated cluster. */
 import { toEpoch, toGeneration, toPartitionId } from '../../src/base/index.js'
 import type { KvErrorDetail, PeerId } from '../../src/base/index.js'
 import type { AdmissionChange } from '../../src/ports/index.js'
@@ -63,7 +63,7 @@ export async function connect(world: World, at: string, peer: PeerId, hello: Par
 }
 
 /**
- * A peer that knows the secret and the cluster's id asks for everything.
+ * A peer that knows the secret and the cluster's id attempts operations that only members may perform.
  * @returns the kinds of messages that it gets, and whether `key 0` is left
  */
 export async function intrude(

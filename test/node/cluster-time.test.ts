@@ -145,7 +145,7 @@ suite('the estimate of the time', ({ test }) => {
     expect.ok(allKnow(world))
   })
 
-  test('ignores an answer that took more than two seconds, or is to a question from the future', () => {
+  test('ignores a response that took more than two seconds, or whose request time is in the future', () => {
     const counts = [7999, 8000, 10_001].map((askedMs) => {
       const time = new ClusterTime({ offsetMs: () => 0 }, silentLogger, { peer: peerId(0), tuning: defaultTuning })
       time.heard(peerId(1), { askedMs, clockMs: HOUR_MS }, 10_000)

@@ -1,4 +1,4 @@
-/** How the first release will get to the second: nodes that play the next release agree on its cluster version. */
+/** Tests rolling upgrades: nodes that simulate the next release agree on its cluster version. */
 import { silentLogger, toMemberId, toNodeName } from '../../src/base/index.js'
 import type { Logger } from '../../src/base/index.js'
 import { applyMapCommand } from '../../src/core/cluster-map/index.js'
@@ -48,7 +48,8 @@ async function restart(world: World, name: string, knownClusterVersion: number):
 }
 
 /**
- * Adds the nodes of a configuration file, and starts those in `started`. Upper-case letters know only 1.
+ * Adds the nodes of a configuration file, and starts those in `started`. Nodes given in upper case support only cluster
+ * version 1.
  */
 function startFile(seed: string, names: string, started: string): World {
   const world = new World({ seed })
@@ -84,7 +85,7 @@ suite('the cluster version of a new cluster', ({ test }) => {
     }
   })
 
-  test('is 1 if a founding member runs the older release, and rises once that one is upgraded', async () => {
+  test('is 1 if a bootstrap member runs the older release, and rises once that one is upgraded', async () => {
     for (const names of ['abC', 'Abc']) {
       const world = startFile(names, names, 'abc')
       const old = names === 'abC' ? 'c' : 'a'
@@ -110,7 +111,7 @@ suite('the cluster version of a new cluster', ({ test }) => {
 })
 
 suite('the cluster version in an upgrade', ({ test }) => {
-  test('rises only with the last member, and until then a node can go back', async () => {
+  test('rises only with the last member, and until then a node can be downgraded', async () => {
     const world = await oldCluster('rolling')
     await restart(world, 'a', KNOWN)
     await restart(world, 'b', KNOWN)
@@ -140,7 +141,7 @@ suite('the cluster version in an upgrade', ({ test }) => {
 
   test('waits for an absent member, until it is removed', async () => {
     const world = await oldCluster('absent', 'abcd')
-    await restart(world, 'd', KNOWN) // it could go back while it is away
+    await restart(world, 'd', KNOWN) // d could be downgraded while it is absent
     world.lose('d')
     for (const name of 'abc') await restart(world, name, KNOWN)
     await world.run(20_000)
@@ -156,7 +157,7 @@ suite('the cluster version in an upgrade', ({ test }) => {
     )
   })
 
-  test('does not rise past a member that goes back after the others have promised', async () => {
+  test('does not rise past a member that is downgraded after the others have promised', async () => {
     const world = await oldCluster('race')
     for (const name of 'abc') await restart(world, name, KNOWN)
     expect.ok(await world.until(() => ['a', 'b', 'c'].some((name) => hasPromised(world, name)), 10_000))
@@ -188,7 +189,7 @@ suite('the cluster version in an upgrade', ({ test }) => {
     expect.ok(await world.until(() => hasRisen(world), 10_000))
   })
 
-  test('never has a member with the older release, whenever that one asks to join', async () => {
+  test('never has a member with the older release, whenever that one tries to join', async () => {
     const outcomes = new Set<string>()
     for (const delayMs of [0, 150, 400, 700, 1500]) {
       const world = await oldCluster('join')

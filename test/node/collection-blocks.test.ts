@@ -1,4 +1,7 @@
-/** The parts of a collection, in a cluster that fails between them (`src/core/kv/BLOCKS.md`, "Collections"). */
+/**
+ * Tests collections that are written in several blocks, with failures between the blocks (`src/core/kv/BLOCKS.md`,
+ * "Collections").
+ */
 import { isDataKey, parseDataKey } from '../../src/core/disk-format/index.js'
 import { parseRecordKey } from '../../src/core/kv/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
@@ -50,7 +53,7 @@ suite('blocks of parts', ({ test }) => {
       const [master, slave] = [nodeWith(world, 'master'), nodeWith(world, 'slave')]
       expect.is(await run(world, slave, 'llen', 'q'), 50)
       world.node(master).driver?.store.writeBlock(block, { timeoutMs: 5000 }, () => {})
-      await world.run(2 * number) // from before the block is logged until after it is applied
+      await world.run(2 * number) // the delays range from before the block is logged to after it is applied
       world.crash(master)
       const answers = [await write(world, slave, block), await write(world, slave, block)]
       expect.equal(

@@ -13,7 +13,7 @@ const CALM_MS = 4000
 
 /**
  * A coordinator, which decides where replicas go, in a fake cluster with the given numbers of members, partitions and
- * copies per partition.
+ * replicas per partition.
  */
 export class CoordinatorFixture {
   map: ClusterMap
@@ -27,7 +27,7 @@ export class CoordinatorFixture {
   /** Sizes that differ from `partitionBytes`, by partition. */
   readonly sizesBytes = new Map<number, number>()
   readonly goneSince = new Map<number, number>()
-  /** Members that have not answered lately. */
+  /** Members that have not responded lately. */
   readonly suspect = new Set<number>()
   /** For each restarted member, its generation: how many times its process has started. */
   readonly generations = new Map<number, number>()

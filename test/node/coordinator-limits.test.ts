@@ -7,7 +7,7 @@ import { expect, suite } from '../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 
 suite('the coordinator, if members have full disks, cannot reach each other, or are too few', ({ test }) => {
-  test('missing copies go to members with free disk space, and a disk that stays full loses one copy at first', () => {
+  test('missing replicas go to members with free disk space, and a disk that stays full loses one replica at first', () => {
     const fixture = new CoordinatorFixture(5, 8)
     const nowMs = fixture.settle(0)
     fixture.full.add(5)
@@ -49,7 +49,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.equal(next(), [])
   })
 
-  test('a disk that stays full loses all its copies in the end, and gets them back once it has free space', () => {
+  test('a disk that stays full loses all its replicas in the end, and gets them back once it has free space', () => {
     const fixture = new CoordinatorFixture(5, 8)
     let nowMs = fixture.settle(0)
     fixture.full.add(5)
@@ -66,7 +66,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.ok((fixture.load[4] ?? 0) >= 4, fixture.load.join())
   })
 
-  test('a disk with free space for two copies gets no third one, except in trials that become rare', () => {
+  test('a disk with free space for two replicas gets no third one, except in trials that become rare', () => {
     const fixture = new CoordinatorFixture(4, 8)
     const startMs = fixture.settle(0)
     let [fullMs, arrivedCount] = [0, 0]
@@ -84,7 +84,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.ok(fullMs <= 60_000, `full for ${fullMs} ms of six hours`)
   })
 
-  test('a leaving member keeps copies while others are away briefly and too few remain to hold them', () => {
+  test('a leaving member keeps replicas while others are away briefly and too few remain to hold them', () => {
     const fixture = new CoordinatorFixture(5, 8)
     let nowMs = fixture.settle(0)
     leave(fixture, 4)
@@ -101,14 +101,14 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.equal(fixture.load.slice(0, 3), [8, 8, 8])
   })
 
-  test('a copy that its master cannot send to the intended member goes elsewhere, unless that member has just returned', () => {
+  test('a replica that its master cannot send to the intended member goes elsewhere, unless that member has just returned', () => {
     const fixture = new CoordinatorFixture(5, 1)
     let nowMs = fixture.settle(0)
     const voters = fixture.map.partitions[0]?.replicas ?? []
     fixture.goneSince.set(voters[2] as number, nowMs)
     /**
-     * Keeps reporting for `ms` that the new member has no complete copy yet.
-     * @returns the member to which the map then assigns the copy
+     * Keeps reporting for `ms` that the new member has no complete replica yet.
+     * @returns the member to which the map then assigns the replica
      */
     const successorAfter = (ms: number): number | undefined => {
       const newcomers = (): readonly MemberId[] =>
@@ -260,7 +260,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     )
   })
 
-  test('scaling is refused while a partition has no quorum: the plan could neither end nor be cancelled', () => {
+  test('scaling is rejected while a partition has no quorum: the plan could neither end nor be cancelled', () => {
     const fixture = new CoordinatorFixture(3, 1)
     fixture.settle(0)
     fixture.report()
@@ -273,7 +273,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     )
   })
 
-  test('a member may not leave if too few would remain to hold the copies', () => {
+  test('a member may not leave if too few would remain to hold the replicas', () => {
     const fixture = new CoordinatorFixture(4, 4)
     expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(1)), undefined)
     fixture.goneSince.set(3, 0)
@@ -284,7 +284,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(3)), undefined)
   })
 
-  test('removes members that are lost for good and hold nothing, before the map is full of them', () => {
+  test('removes members that are permanently lost and hold nothing, before the map is full of them', () => {
     const fixture = new CoordinatorFixture(400, 4)
     let nowMs = fixture.settle(0)
     const holders = new Set(fixture.map.partitions.flatMap(({ replicas }) => replicas))

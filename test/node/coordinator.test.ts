@@ -7,7 +7,7 @@ import { expect, suite } from '../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 
 suite('the coordinator', ({ test }) => {
-  test('if too few members can be reached for all copies, places one copy on an absent member if the number of reachable ones is even, otherwise none', () => {
+  test('if too few members can be reached for all replicas, places one replica on an absent member if the number of reachable ones is even, otherwise none', () => {
     for (const [members, missed, copies] of [
       [5, 1, 5],
       [5, 2, 3],
@@ -22,7 +22,7 @@ suite('the coordinator', ({ test }) => {
     }
   })
 
-  test('moves nothing for a second after a leave request, so that the next member to leave does not get the copies of the first', () => {
+  test('moves nothing for a second after a leave request, so that the next member to leave does not get the replicas of the first', () => {
     const fixture = new CoordinatorFixture(5, 8)
     const nowMs = fixture.settle(0) + 10_000
     leave(fixture, 5)
@@ -115,12 +115,12 @@ suite('the coordinator', ({ test }) => {
     expect.equal([firstMoves(3), firstMoves(25_000)], [11, 1])
   })
 
-  test('places the copies of all partitions evenly, a few partitions at a time', () => {
+  test('places the replicas of all partitions evenly, a few partitions at a time', () => {
     const fixture = new CoordinatorFixture(4, 16)
     fixture.report()
     const first = fixture.commands(0).filter(({ kind }) => kind === 'place')
     expect.ok(first.length > 0 && first.length <= 8, `${first.length} at once`)
-    expect.equal(fixture.commands(500), []) // no master has reported the new copies yet
+    expect.equal(fixture.commands(500), []) // no master has reported the new replicas yet
     const small = new CoordinatorFixture(4, 128)
     small.partitionBytes = 1000
     small.report()
@@ -148,7 +148,7 @@ suite('the coordinator', ({ test }) => {
     )
   })
 
-  test('proposes nothing without reports from masters, while another node coordinates, or if the configuration file places the copies', () => {
+  test('proposes nothing without reports from masters, while another node coordinates, or if the configuration file places the replicas', () => {
     expect.equal(new CoordinatorFixture(4, 16).commands(0), [])
     const other = new CoordinatorFixture(4, 16)
     other.report()
@@ -192,7 +192,7 @@ suite('the coordinator', ({ test }) => {
     expect.ok(fixture.commands(fromMs + REPLACE_AFTER_MS + 2000).length > 0)
   })
 
-  test('if this node was cut off before it became the coordinator, replaces an absent member only after the full waiting time, and balances nothing before', () => {
+  test('if this node was isolated before it became the coordinator, replaces an absent member only after the full waiting time, and balances nothing before', () => {
     const fixture = new CoordinatorFixture(5, 4)
     fixture.settle(0)
     fixture.isCoordinator = false
@@ -202,7 +202,7 @@ suite('the coordinator', ({ test }) => {
     fixture.goneSince.set(2, 20_000)
     const held = fixture.load[1] as number
     expect.ok(held > 0)
-    // This member would get copies if the load were balanced now.
+    // This member would get replicas if the load were balanced now.
     fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(6), peer: peerOf(6) }).map
     for (let nowMs = 60_000; nowMs < 60_000 + REPLACE_AFTER_MS; nowMs += 500) expect.equal(fixture.commands(nowMs), [])
     fixture.settle(60_000 + REPLACE_AFTER_MS)
@@ -242,7 +242,7 @@ suite('the coordinator', ({ test }) => {
     )
   })
 
-  test('copies stay on an unreachable member if no other member can hold them', () => {
+  test('replicas stay on an unreachable member if no other member can hold them', () => {
     const fixture = new CoordinatorFixture(3, 4)
     let nowMs = fixture.settle(0)
     fixture.goneSince.set(2, nowMs)
@@ -280,7 +280,7 @@ suite('the coordinator', ({ test }) => {
     fixture.map = applyMapCommand(fixture.map, { kind: 'place', partition, from: replicas, to: there }).map
     leave(fixture, leaver)
     for (let i = 0; i < 20; i++, nowMs += 500) {
-      // No report for this partition: since the last one, its master may have placed a copy on the leaver.
+      // No report for this partition: since the last one, its master may have placed a replica on the leaver.
       fixture.report([partition])
       expect.not(fixture.commands(nowMs).some(({ kind }) => kind === 'remove'))
     }
@@ -289,7 +289,7 @@ suite('the coordinator', ({ test }) => {
     expect.not(fixture.map.members.some(({ id }) => id === leaver))
   })
 
-  test('does not remove a leaving member because of reports from its own earlier time as coordinator: another coordinator may have placed a copy there since', () => {
+  test('does not remove a leaving member because of reports from its own earlier time as coordinator: another coordinator may have placed a replica there since', () => {
     const fixture = new CoordinatorFixture(4, 2)
     let nowMs = fixture.settle(0)
     const [{ id: partition, replicas }] = fixture.map.partitions as [MapPartition]
@@ -387,7 +387,7 @@ suite('the coordinator', ({ test }) => {
     )
   })
 
-  test('a partition without a quorum does not prevent lost copies of other partitions from being replaced', () => {
+  test('a partition without a quorum does not prevent lost replicas of other partitions from being replaced', () => {
     for (const isHeard of [true, false]) lacksQuorum(isHeard)
   })
 
@@ -423,7 +423,7 @@ suite('the coordinator', ({ test }) => {
     )
   }
 
-  test('a partition that is lost for good prevents only the holder of its last copy from leaving, and new members do not wait for its copies', () => {
+  test('a partition that is permanently lost prevents only the holder of its last replica from leaving, and new members do not wait for its replicas', () => {
     for (const isHeard of [true, false]) {
       const before = new CoordinatorFixture(7, 8)
       let nowMs = before.settle(0)
@@ -457,7 +457,7 @@ suite('the coordinator', ({ test }) => {
     }
   })
 
-  test('copies of a lost member are missing even while their replacement has to wait for a move that only balances the load', () => {
+  test('replicas of a lost member are missing even while their replacement has to wait for a move that only balances the load', () => {
     const fixture = new CoordinatorFixture(4, 8)
     const nowMs = fixture.settle(0)
     fixture.goneSince.set(4, nowMs)

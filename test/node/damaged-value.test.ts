@@ -5,7 +5,7 @@ import { grown } from './scaling-world.js'
 const KEYS = ['x', 'y', 'z']
 
 suite('a damaged value of which other nodes have copies', ({ test }) => {
-  test('does not prevent copying the partition', async () => {
+  test('does not prevent a snapshot transfer of the partition', async () => {
     const world = await grown('damaged', 'abcd', 1, {
       tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1, replaceAfterMs: 2000 }
     })

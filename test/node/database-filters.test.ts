@@ -54,7 +54,7 @@ class Fixture {
 }
 
 suite('the Bloom filter of a database', ({ test }) => {
-  test('has the keys of all pages and later writes, and only speaks for its generation', () => {
+  test('has the keys of all pages and later writes, and is valid only for its generation', () => {
     const node = new Fixture().miss(2).deliver(['a'], true)
     node.write('during')
     expect.is(node.lacks('b'), false)

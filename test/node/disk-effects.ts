@@ -1,13 +1,13 @@
 import { EffectRunner } from '../../src/ports/index.js'
 import type { Completion, Disk, DiskError, Effects } from '../../src/ports/index.js'
 
-/** What a test does with the results of effects, in place of a node's main loop. */
+/** Handlers for the results of effects, which replace a node's main loop in a test. */
 interface Results {
   flushed?(error: DiskError | undefined): void
   completed?(completion: Completion): void
 }
 
-/** Carries out effects on a disk, for tests of a node's parts that need no network. */
+/** Executes effects on a disk, for tests of a node's parts that need no network. */
 export const diskEffects = (disk: Disk, results: Results = {}): Effects =>
   new EffectRunner({ disk, transport: undefined as never }, (input) => {
     if (input.kind === 'flushed') results.flushed?.(input.error)

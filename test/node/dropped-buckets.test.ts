@@ -19,7 +19,7 @@ const MAP = foundMap({
   replicaCount: 1
 })
 
-suite('buckets that a recovered copy does not keep', ({ test }) => {
+suite('buckets that a recovered replica does not keep', ({ test }) => {
   test('belong to their partitions at once, and the earlier votes and terms of these partitions on this node are not forgotten', () => {
     const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
     const buckets = new BucketOwners()

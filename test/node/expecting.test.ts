@@ -26,8 +26,8 @@ const said = (world: World, name: string): string =>
     .driver?.readiness()
     .checks.find(({ ok }) => !ok)?.detail ?? ''
 
-suite('nodes that start alike', ({ test }) => {
-  test('say who is missing, and found their cluster with all copies within a second of the last start', async () => {
+suite('nodes with identical start options', ({ test }) => {
+  test('report the missing nodes, and bootstrap their cluster with all replicas within a second of the last start', async () => {
     const world = worldOf([expecting(3), expecting(3), expecting(3)])
     for (const name of ['node1', 'node2']) world.start(name)
     await world.run(3000)
@@ -44,7 +44,7 @@ suite('nodes that start alike', ({ test }) => {
     expect.ok(await world.until(haveMaps(world), 1000))
   })
 
-  test('found nothing while their settings differ, and say so', async () => {
+  test('do not bootstrap while their settings differ, and say so', async () => {
     const world = worldOf([expecting(2), expecting(2), expecting(2, 4)])
     startAll(world)
     await world.run(2000)
@@ -54,7 +54,7 @@ suite('nodes that start alike', ({ test }) => {
     )
   })
 
-  test('found nothing while the name server fails, even if one node is enough', async () => {
+  test('do not bootstrap while the name server fails, even if one node is enough', async () => {
     const world = worldOf([expecting(1)])
     const mend = world.network.names.disturb('failing')
     startAll(world)
@@ -64,7 +64,7 @@ suite('nodes that start alike', ({ test }) => {
     expect.ok(await world.until(haveMaps(world), 2000))
   })
 
-  test('found nothing beside a member whose cluster version is too high for them', async () => {
+  test('do not bootstrap beside a member whose cluster version is too high for them', async () => {
     const world = worldOf([expecting(1), expecting(1)], () => [addressAt(0)])
     world.node('node1').knownClusterVersion = NEXT_CLUSTER_VERSION
     world.start('node1')
@@ -74,7 +74,7 @@ suite('nodes that start alike', ({ test }) => {
     expect.match(said(world, 'node2'), 'node1 belongs to cluster')
   })
 
-  test('found a cluster although a member without copies has outlived the last one', async () => {
+  test('bootstrap a cluster although a member without replicas has outlived the last one', async () => {
     const world = worldOf([expecting(2), expecting(2)])
     startAll(world)
     const app = world.startWithoutCopies('app')
@@ -86,7 +86,7 @@ suite('nodes that start alike', ({ test }) => {
     expect.ok(await world.until(haveMaps(world), 3000), said(world, 'node1'))
   })
 
-  test('take an address that fails for tried, unless the secret is the reason', () => {
+  test('count a failing address as tried, unless the secret is the reason', () => {
     const after = (reason: string): string | undefined =>
       unsearched({ unanswered: [], addresses: [{ multiaddr: addressAt(0), state: 'failed', reason }] }, () => true)
     expect.is(after('no answer'), undefined)

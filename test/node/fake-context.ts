@@ -6,12 +6,12 @@ import type { ClusterContext } from '../../src/node/peers/cluster-context.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import { peerOf } from '../core/cluster-map/harness.js'
 
-/** Any of the members of `T`, at any depth. Those that are given have to have the right types. */
+/** A deep partial of `T`: members are optional at any depth, but must have the right types. */
 export type Fake<T> = T extends ((...args: never[]) => unknown) | string | number | boolean | undefined
   ? T
   : T | { readonly [Key in keyof T]?: Fake<T[Key]> }
 
-/** A stand-in that has only what the test uses. */
+/** Creates a stub with only the members that the test uses. */
 export const fake = <T>(members: NoInfer<Fake<T>>): T => members as T
 
 /**

@@ -179,7 +179,7 @@ suite('edits of files, and commands', ({ test }) => {
     await nodes.logged(/adds members that are new or had left, .*: n4$/)
   })
 
-  test('more partitions use the groups of the founding file that had no partition so far', async () => {
+  test('more partitions use the groups of the initial file that had no partition so far', async () => {
     const groups = [
       ['n1', 'n2'],
       ['n3', 'n4']
@@ -197,7 +197,7 @@ suite('edits of files, and commands', ({ test }) => {
     expect.is((await nodes.report('n3')).settings[1]?.origin?.source, 'founding')
   })
 
-  test('an edit is taken back if the file is restored before the node has heard the answer', async () => {
+  test('an edit is taken back if the file is restored before the node has received the response', async () => {
     const nodes = await new Nodes('restored').found({ partitions: 1 })
     const { world } = nodes
     nodes.restart('n4', { partitions: 2 })

@@ -49,7 +49,7 @@ async function separatedVoters(
 
 suite('a firewall between the coordinator and one other node', ({ test }) => {
   for (const whileRunning of [false, true]) {
-    test(`does not keep a member from leaving ${whileRunning ? 'when it is stopped' : 'when an operator asks for it'}`, async () => {
+    test(`does not keep a member from leaving ${whileRunning ? 'when it is stopped' : 'when an operator requests it'}`, async () => {
       const { world, coordinator, other } = await separated(`leaves ${whileRunning}`)
       let answer: readonly [KvErrorDetail | undefined] | undefined
       world
@@ -63,7 +63,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
     })
   }
 
-  test('does not lower the number of nodes that may be lost, once no partition has copies on both', async () => {
+  test('does not lower the number of nodes that may be lost, once no partition has replicas on both', async () => {
     const { world } = await separated('says')
     const tolerances = (): unknown[] => world.running().map(({ driver }) => driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 600_000), tolerances().join())

@@ -3,8 +3,8 @@ import { World } from '../../sim/world/world.js'
 import { suite } from '../harness.js'
 import { isReady } from './scaling-world.js'
 
-suite('a founding that is begun again with an empty directory', ({ test }) => {
-  test('takes in a node that had accepted the first attempt, and was away during the second', async () => {
+suite('a bootstrap that is restarted with an empty directory', ({ test }) => {
+  test('admits a node that had accepted the first attempt, and was away during the second', async () => {
     const names = [...'abcde']
     const world = new World({ seed: 'founding again' })
     for (const name of names) world.add(name, namedOrigin(names, { partitions: 1, groups: [[...'abc']] }))

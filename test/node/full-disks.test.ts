@@ -35,7 +35,7 @@ function watchReads(world: World): () => number {
 }
 
 suite('full disks', ({ test }) => {
-  test('with two copies, the only vote goes to the disk that has free space, and stays there', async () => {
+  test('with two replicas, the only vote goes to the disk that has free space, and stays there', async () => {
     const world = await grown('two copies, one full', 'abcd', 8, { replicas: 2 })
     await filled(world, KEYS)
     await world.run(5000)
@@ -51,7 +51,7 @@ suite('full disks', ({ test }) => {
     const world = await withFullDisk('shrunk state', 1)
     const keys = ['one', 'two', 'three', 'four']
     for (const key of keys) expect.is((await world.set('a', key, 'v'.repeat(900_000), 20_000)).kind, 'set')
-    await world.run(65_000) // a snapshot of the large state has just been refused
+    await world.run(65_000) // a snapshot of the large state has just been rejected
     expect.is((await world.set('a', 'last', 'here')).kind, 'set')
     for (const key of keys) await world.delete('a', key)
     for (const name of 'ab') world.node(name).disk.flushFactor = 100
@@ -85,7 +85,7 @@ suite('full disks', ({ test }) => {
     expect.match((await planAt(world, 'a')).reason, /it waited too long: the disk of c is nearly full/)
   })
 
-  test('a disk that stays full loses its copies to other members', async () => {
+  test('a disk that stays full loses its replicas to other members', async () => {
     const world = await grown('replaced disk', 'abcde', 4, { tuning })
     await filled(world, KEYS)
     world.node('c').disk.availableBytes = -1
@@ -97,7 +97,7 @@ suite('full disks', ({ test }) => {
     expect.is(mapOn(world, 'a').epoch, epoch, 'nothing moves any more')
   })
 
-  test('a copy that does not fit into the free space of a member is made on another one', async () => {
+  test('a replica that does not fit into the free space of a member is made on another one', async () => {
     const world = await grown('too large', 'abcde', 1, { tuning })
     for (let i = 0; i < 24; i++) expect.is((await world.set('a', `key ${i}`, 'v'.repeat(500_000), 20_000)).kind, 'set')
     await world.run(5000)
@@ -119,7 +119,7 @@ suite('full disks', ({ test }) => {
     )
   })
 
-  test('a copy does not go from one full disk to another without end, if all members without it have full disks', async () => {
+  test('a replica does not go from one full disk to another without end, if all members without it have full disks', async () => {
     const world = await grown('full everywhere', 'abcdefgh', 1, { tuning })
     await filled(world, KEYS)
     const {
@@ -138,7 +138,7 @@ suite('full disks', ({ test }) => {
     expect.ok(changeCount < 6, `${changeCount} changes of the map in three minutes`)
   })
 
-  test('a new member with a small disk keeps as many copies as fit', async () => {
+  test('a new member with a small disk keeps as many replicas as fit', async () => {
     const world = await grown('small disk', 'abc', 8, { tuning })
     for (let i = 0; i < 200; i++) expect.is((await world.set('a', `key ${i}`, 'v'.repeat(4000), 20_000)).kind, 'set')
     world.add('d', { kind: 'joiner' }, [world.node('a').address])

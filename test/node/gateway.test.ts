@@ -37,7 +37,7 @@ class Asked {
   readonly requests: KvRequestMessage[] = []
   readonly targets: PeerId[] = []
   arrivedBytes = 0
-  /** Whether the other node's handshake has come, so that it answers inquiries. */
+  /** Whether the other node's handshake has arrived, so that it responds to inquiries. */
   isAccepted = false
   readonly #outbox: Outbox
 
@@ -138,7 +138,7 @@ const value = (id: number, text: string): KvResponseMessage => ({
 })
 
 suite('a gateway', ({ test }) => {
-  test('ignores an answer to a request of an earlier process (sim seed "net 45")', () => {
+  test('ignores a response to a request of an earlier process (sim seed "net 45")', () => {
     const before = new Asked(1)
     const late = before.get().request.id
     for (const generation of [2, 3, 2 ** 20 - 1]) {
@@ -153,7 +153,7 @@ suite('a gateway', ({ test }) => {
     }
   })
 
-  test('ignores an answer of the wrong kind, or from a node that it did not ask', () => {
+  test('ignores a response of the wrong kind, or from a node that was not sent the request', () => {
     const asked = new Asked(1)
     const read = asked.get()
     const write = asked.set()
@@ -174,7 +174,7 @@ suite('a gateway', ({ test }) => {
     expect.equal([read.answers[0]?.kind, write.answers[0]?.kind], ['missing', 'set'])
   })
 
-  test('asks the master that a slave names, even if that master is leaving or not connected', () => {
+  test('sends to the master that a slave names, even if that master is leaving or not connected', () => {
     const asked = new Asked(1)
     const { request, answers } = asked.set()
     asked.gateway.response(OTHER, {
@@ -191,7 +191,7 @@ suite('a gateway', ({ test }) => {
     expect.is(answers[0]?.kind, 'set')
   })
 
-  test('holds a large value back while 2 MiB are under way to its master, and does not send those again after a second', () => {
+  test('holds a large value back while 2 MiB are in flight to its master, and does not send those again after a second', () => {
     const asked = new Asked(1)
     const { gateway, requests } = asked
     const answers: KvAnswer[] = []
@@ -242,7 +242,7 @@ suite('a gateway', ({ test }) => {
   ] as const) {
     // The session at the master does not keep a large value, so a transaction that is sent again gets no results.
     for (const what of ['read', 'transaction that reads and writes'])
-      test(`sends an unanswered ${what} again to a node that cannot be asked about it: ${when}`, () => {
+      test(`resends a pending ${what} to a node that cannot receive inquiries: ${when}`, () => {
         const asked = new Asked(1)
         if (what === 'read') asked.get()
         else asked.getAndDelete()
@@ -256,7 +256,7 @@ suite('a gateway', ({ test }) => {
       })
   }
 
-  test('takes a read for lost only when its receiver has said so on both streams, and then sends it once', () => {
+  test('considers a read lost only when its receiver has said so on both streams, and then sends it once', () => {
     const asked = new Asked(1)
     asked.isAccepted = true
     const { id } = asked.get().request
@@ -288,7 +288,7 @@ suite('a gateway', ({ test }) => {
     expect.equal(counts, [1, 2, 2, 3])
   })
 
-  test('takes a set for lost only when its receiver has said so on the stream of its answer', () => {
+  test('considers a set lost only when its receiver has said so on the stream of its response', () => {
     const asked = new Asked(1)
     asked.isAccepted = true
     const { id } = asked.set().request
@@ -300,7 +300,7 @@ suite('a gateway', ({ test }) => {
     expect.equal(counts, [1, 2])
   })
 
-  test('asks a slave to forward a write if the gateway cannot reach the master that the slave names', () => {
+  test('forwards a write through a slave if the gateway cannot reach the master that the slave names', () => {
     const asked = new Asked(1)
     const { gateway, requests, targets } = asked
     const { request, answers } = asked.set()
@@ -334,7 +334,7 @@ suite('a gateway', ({ test }) => {
     )
   })
 
-  test('sends a write to a new master as soon as the replica here knows it, even if another node has just refused to forward the write', () => {
+  test('sends a write to a new master as soon as the replica here knows it, even if another node has just declined to forward the write', () => {
     const replica = {
       serves: true,
       group: { isMember: true },

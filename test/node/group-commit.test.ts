@@ -221,7 +221,7 @@ suite('group commit', ({ test }) => {
     expect.ok(commit.idle)
   })
 
-  test('after `hurry` everything is flushed immediately', () => {
+  test('after an expedite call everything is flushed immediately', () => {
     const { disk, commit } = build()
     commit.put(utf8('a'), utf8('1'))
     commit.flush(nowMs)

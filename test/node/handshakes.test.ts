@@ -114,7 +114,7 @@ suite('handshakes', ({ test }) => {
     expect.is(handshakes.isAccepted(node3), true)
   })
 
-  test('a disk that was rolled back stays refused, whatever is written to it; the original disk is accepted when it returns', () => {
+  test('a disk that was rolled back stays rejected, whatever is written to it; the original disk is accepted when it returns', () => {
     const { handshakes, members } = new HandshakeNode()
     members.add(self).add(node3)
     const meet = (marks: readonly number[], durableBatch: number, nowMs: number): boolean => {
@@ -156,7 +156,7 @@ suite('handshakes', ({ test }) => {
     expect.equal(hungUpAt(31_000), [node3])
   })
 
-  test('hello is repeated until a welcome arrives, and each repeated hello is answered with a welcome', () => {
+  test('hello is repeated until a welcome arrives, and each repeated hello gets a welcome', () => {
     const node = new HandshakeNode()
     const { handshakes } = node
     node.members.add(self).add(node3)

@@ -1,5 +1,5 @@
 /**
- * How long a node holds the export of a backup. What an export contains is checked by the simulator
+ * Tests how long a node holds the export of a backup. What an export contains is checked by the simulator
  * (`store-backups.yaml`).
  */
 import { describeKvError, toBucket } from '../../src/base/index.js'
@@ -37,7 +37,7 @@ async function read(world: World, id: string, cursor?: Uint8Array): Promise<stri
 async function worldWithKey(): Promise<World> {
   const world = await grown('held snapshots', 'abc', 1)
   await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.from('old') }])
-  await world.run(10_000) // until it is stored
+  await world.run(10_000) // wait until the key is stored
   return world
 }
 
@@ -61,7 +61,7 @@ suite('the export of a backup', ({ test }) => {
     expect.is(await read(world, await hold(world)), 'new')
   })
 
-  test('is given up if its disk fills, and refuses foreign ids and cursors', async () => {
+  test('is aborted if its disk fills, and rejects foreign ids and cursors', async () => {
     const world = await worldWithKey()
     const id = await hold(world)
     expect.match(await read(world, `x${id}`), 'another cluster')
@@ -75,7 +75,7 @@ suite('the export of a backup', ({ test }) => {
     expect.match(await read(world, id), 'is getting full')
   })
 
-  test('can begin in the reserve of a disk, and is given up when that is used up', async () => {
+  test('can begin in the reserve of a disk, and is aborted when that is used up', async () => {
     const world = await worldWithKey()
     world.node('b').disk.availableBytes = 0
     const id = await hold(world)
@@ -98,7 +98,7 @@ suite('the export of a backup', ({ test }) => {
     expect.is(await aheadHours(), 24)
   })
 
-  test('never passes over a record that is damaged or has vanished from the disk', async () => {
+  test('never skips a record that is damaged or has vanished from the disk', async () => {
     const world = await worldWithKey()
     const stored = dataKey(bucketOf(KEY), KEY)
     expect.ok(world.node('b').disk.corrupt(stored))
@@ -108,10 +108,10 @@ suite('the export of a backup', ({ test }) => {
     expect.match(await read(world, await hold(world, 'c')), 'has 0 of the 1 keys of bucket')
   })
 
-  test('takes a wrong count for damage only if the cursor is its own', async () => {
+  test('treats a wrong count as damage only if the cursor is its own', async () => {
     const world = await grown('held snapshots', 'abc', 1)
     const keys = [1, 2, 3, 4].map((number) => Buffer.from(`{tag}${number}`))
-    // Two pages, with or without the first key.
+    // The values fill two pages, even without the first key.
     for (const key of keys)
       await transact(world, 'a', [{ op: 'set', key, value: key === keys.at(-1) ? KEY : Buffer.alloc(300_000) }])
     await world.run(10_000)

@@ -52,8 +52,8 @@ const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]>
 const POWERFUL: ReadonlyArray<ClusterMessage['kind']> = ['hello', 'refuse', 'mark', 'map', 'map-changes']
 
 /**
- * Nor does it revoke nodes, or close the cluster, which ends the nodes that a forged map omits. By design, every member
- * may do both.
+ * The hostile member never revokes nodes or closes the cluster, which would stop the nodes that a forged map omits. By
+ * design, every member may do both.
  */
 const isHarmless = (sample: unknown): boolean =>
   !/"revoke-node"|"add-invite"/.test(

@@ -4,10 +4,7 @@ import { expect, suite } from '../harness.js'
 
 const FLUSHED: readonly NodeInput[] = [{ kind: 'flushed', error: undefined }]
 
-/**
- * Runs one turn (pass of the node's main loop) with only data traffic at each given time. `ticks` are the times at
- * which housekeeping ran.
- */
+/** Runs one turn with only data traffic at each given time. `ticks` are the times at which housekeeping ran. */
 function afterTurns(times: readonly number[]): { housekeeping: Housekeeping; ticks: number[] } {
   const ticks: number[] = []
   const housekeeping = new Housekeeping([

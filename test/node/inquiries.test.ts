@@ -53,7 +53,7 @@ suite('a forwarded request', ({ test }) => {
     expect.equal(receivers, ['a'])
   })
 
-  test('is sent once while it or its answer crosses a slow link', async () => {
+  test('is sent once while it or its response crosses a slow link', async () => {
     const { world, receivers } = await started(['a'])
     const [a, d] = [world.node('a').address, world.node('d').address]
     world.network.setLink(a, d, { bandwidth: 100_000 })
@@ -63,7 +63,7 @@ suite('a forwarded request', ({ test }) => {
     expect.equal(receivers, ['a', 'a'])
   })
 
-  test('is sent again within a second if it or its answer was dropped, even if the first inquiry is dropped too', async () => {
+  test('is sent again within a second if it or its response was dropped, even if the first inquiry is dropped too', async () => {
     const { world } = await started()
     const losses: Array<[string, ChannelName, () => Promise<KvAnswer>]> = [
       ['b', 'kv', async () => await world.set('b', 'k', 'v')],

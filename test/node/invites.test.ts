@@ -1,4 +1,4 @@
-/** Invites and revoked nodes, on whole nodes in the simulator. */
+/** Tests invites and revoked nodes on complete simulated nodes. */
 import { Prng, toEpoch, toNodeName } from '../../src/base/index.js'
 import { applyMapCommand } from '../../src/core/cluster-map/index.js'
 import type { MapCommand } from '../../protocols/cluster/index.js'
@@ -119,7 +119,7 @@ suite('an invite', ({ test }) => {
     await endsWith(world, 'd', /no longer a member/)
   })
 
-  test('is not brought back by late copies of commands, and a late reopening does not undo a revocation', async () => {
+  test('is not brought back by late duplicates of commands, and a late reopening does not undo a revocation', async () => {
     let map = mapOn(await grown('late', 'a', 1), 'a')
     const apply = (command: MapCommand): string =>
       (({ outcome }) => (typeof outcome === 'object' ? outcome.refused : outcome))({
@@ -156,7 +156,7 @@ suite('an invite', ({ test }) => {
 
 suite('a revoked node', ({ test }) => {
   for (const victim of 'ad') {
-    test(`is shut out everywhere within 2 s, and its copies are placed elsewhere (${victim === 'a' ? 'the coordinator' : 'another member'})`, async () => {
+    test(`is shut out everywhere within 2 s, and its replicas are placed elsewhere (${victim === 'a' ? 'the coordinator' : 'another member'})`, async () => {
       const world = await grown('revoked', 'abcd', 4)
       await filled(world, 20)
       const unused = await invite(world, victim, 'of the thief')
@@ -183,7 +183,7 @@ suite('a revoked node', ({ test }) => {
     })
   }
 
-  test('is sent nothing but its refusal', async () => {
+  test('is sent nothing but its rejection', async () => {
     const world = await grown('silence', 'abcd', 4)
     await filled(world, 20)
     world.pause('d', 20_000_000)
@@ -222,7 +222,7 @@ suite('a revoked node', ({ test }) => {
     await complete(world, 'c', 10)
   })
 
-  test('that a quorum needs takes --force, and the cluster goes on when the other voter is back', async () => {
+  test('that a quorum needs takes --force, and the cluster continues when the other voter is back', async () => {
     const world = await grown('force', 'abc', 2)
     await filled(world, 10)
     world.crash('c')
@@ -249,7 +249,7 @@ suite('a revoked node', ({ test }) => {
     await complete(world, 'a', 10)
   })
 
-  /** More seeds: `INVITE_SEEDS=1000 node dist/test/run.js node/invites`. */
+  /** More seeds: `INVITE_SEEDS=1000 node dist/test/run.js node/cluster/invites`. */
   for (let seed = 1; seed <= Number(process.env['INVITE_SEEDS'] ?? 3); seed++) {
     test(`is replaced by exactly one holder of an invite under crashes and cuts, and no write is lost (seed ${seed})`, () =>
       underFaults(`invites ${seed}`))

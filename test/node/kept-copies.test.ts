@@ -30,8 +30,8 @@ async function outdate(world: World, master: string, names: string): Promise<voi
 }
 
 /**
- * A cluster of `a` and `b`, in which `b` has an outdated copy of the partition and is receiving a snapshot to replace
- * it.
+ * A cluster of `a` and `b`, in which `b` has an outdated replica of the partition and is receiving a snapshot to
+ * replace it.
  */
 async function refilled(seed: string): Promise<World> {
   const world = await grown(seed, 'ab', 1, { replicas: 2, tuning })
@@ -63,9 +63,9 @@ async function continuesAt(world: World, name: string, lost: readonly string[]):
   await complete(world, name, KEY_COUNT)
 }
 
-suite('an old copy that a snapshot replaces', ({ test }) => {
+suite('an old replica that a snapshot replaces', ({ test }) => {
   test(
-    'can be used if the only other member is lost before the new copy is complete',
+    'can be used if the only other member is lost before the new replica is complete',
     async () => {
       const world = await refilled('two copies')
       world.lose('a')
@@ -90,7 +90,7 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
   )
 
   test(
-    'is deleted when the new copy is complete, and the next snapshot is written in its place',
+    'is deleted when the new replica is complete, and the next snapshot is written in its place',
     async () => {
       const world = await refilled('twice')
       for (const isBack of [true, false]) {
@@ -107,7 +107,7 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
   )
 
   test(
-    'has the keys of both halves after a split that it missed, until each half has its new copy',
+    'has the keys of both halves after a split that it missed, until each half has its new replica',
     async () => {
       const world = await grown('halves', 'ab', 1, { replicas: 2, tuning })
       await filled(world, KEY_COUNT)
@@ -131,7 +131,7 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
   )
 
   test(
-    'is deleted first if the disk has no free space for both copies',
+    'is deleted first if the disk has no free space for both replicas',
     async () => {
       const world = await refilled('no room')
       await isComplete(world)
@@ -144,7 +144,7 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
   )
 
   test(
-    'is deleted after a failed first attempt, if the disk seemed to have free space for both copies but did not',
+    'is deleted after a failed first attempt, if the disk seemed to have free space for both replicas but did not',
     async () => {
       const world = await refilled('nearly room')
       await isComplete(world)
@@ -178,12 +178,12 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
 
   /**
    * How many values `b` has on one side of its disk. Each hash bucket has two storage areas, called sides, so that two
-   * copies can coexist.
+   * replicas can coexist.
    */
   const sizeOf = (world: World, isBack: boolean): number => world.node('b').disk.contents(dataRange(ALL, isBack)).length
 
   test(
-    "remains if the replacement of another member's old copy was interrupted before",
+    "remains if the replacement of another member's old replica was interrupted before",
     async () => {
       const world = await alone('one after another', 1, tuning)
       await outdate(world, 'b', 'ac')
@@ -201,7 +201,7 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
   )
 })
 
-suite('old copies whose logs reach a merge', ({ test }) => {
+suite('old replicas whose logs reach a merge', ({ test }) => {
   test(
     'remain until snapshots replace them, so both halves still exist if the master is lost in the meantime',
     async () => {
@@ -222,7 +222,7 @@ suite('old copies whose logs reach a merge', ({ test }) => {
   )
 })
 
-/** A cluster in which `b` is the only voter. `a` and `c` are down, and their copies lack the last writes of `b`. */
+/** A cluster in which `b` is the only voter. `a` and `c` are down, and their replicas lack the last writes of `b`. */
 async function alone(seed: string, partitions: number, options: Partial<NodeTuning>): Promise<World> {
   const world = await grown(seed, 'abc', partitions, { tuning: options })
   await filled(world, KEY_COUNT)

@@ -11,11 +11,11 @@ const pubsubAt = (world: World, at: string): PubSubApi => world.node(at).driver?
 const watchCount = (world: World, at: string): number | undefined => world.node(at).driver?.counts().underWay.watches
 
 class Listener implements Subscriber {
-  /** Each as `channel payload`. */
+  /** The received messages, each as `channel payload`. */
   readonly got: string[] = []
   failure: Failed | undefined
   waitedMs = 0
-  /** How often it was told that its own node has lost events. */
+  /** How often the listener was notified that its own node has lost events. */
   gapCount = 0
 
   gap: Subscriber['gap'] = (cause) => {
@@ -128,7 +128,7 @@ suite('keyspace notifications', ({ test }) => {
     expect.is(watchCount(world, 'a'), 0)
   })
 
-  test('none is lost or repeated in a split, a failover, or while the node is cut off', async () => {
+  test('none is lost or repeated in a split, a failover, or while the node is isolated', async () => {
     const world = await grown('notify-faults', 'abc', 1)
     const listeners = [await subscribed(world, 'c', '__keyevent@0__:set'), await subscribed(world, 'c', '__keye*')]
     expect.is(await ask(world, 'a', 2), undefined)
@@ -152,7 +152,7 @@ suite('keyspace notifications', ({ test }) => {
     expect.equal(late.got, ['__keyspace@0__:late set'])
   })
 
-  test('after a recovery they go on, and the keys that exist are not reported as set', async () => {
+  test('after a recovery they continue, and the keys that exist are not reported as set', async () => {
     const world = await grown('notify-recovery', 'abc', 1)
     await filled(world, 3)
     const listeners = [await subscribed(world, 'c', '__keyevent@0__:set'), await subscribed(world, 'c', '__keye*')]

@@ -51,7 +51,7 @@ suite('a slave that falls behind in a cluster that has run for long', ({ test })
     expect.is(snapshots.count, 0)
   })
 
-  test('needs no snapshot if all partitions are busy, because clients are slowed down while it answers', async () => {
+  test('needs no snapshot if all partitions are busy, because clients are slowed down while it responds', async () => {
     const { world, snapshots } = await longUsed('all partitions busy')
     world.network.setLink(world.node('a').address, world.node('c').address, { bandwidth: LOG_BYTES / 2 })
     await write(world, 'key', 4 * LOG_BYTES)

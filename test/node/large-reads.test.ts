@@ -4,13 +4,13 @@ import { grown } from './scaling-world.js'
 const VALUE_BYTES = 10_000
 const READ_COUNT = 30
 
-suite('reads of more bytes than one turn may answer', ({ test }) => {
+suite('reads of more bytes than one turn may return', ({ test }) => {
   for (const [names, consistency] of [
     ['a', 'linearizable'],
     ['abc', 'linearizable'],
     ['abc', 'local']
   ] as const) {
-    test(`are all answered, a few in each turn: ${consistency}, with the nodes ${names}`, async () => {
+    test(`are all served, a few in each turn: ${consistency}, with the nodes ${names}`, async () => {
       const world = await grown('large reads', names, 4, { tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES } })
       for (let i = 0; i < READ_COUNT; i++)
         expect.is((await world.set('a', `key ${i}`, 'v'.repeat(VALUE_BYTES))).kind, 'set')
@@ -43,7 +43,7 @@ suite('reads of more bytes than one turn may answer', ({ test }) => {
     [12, 'linearizable'],
     [3, 'local']
   ] as const) {
-    test(`do not keep other ${consistency} reads waiting for as long as they go on`, async () => {
+    test(`do not keep other ${consistency} reads waiting for as long as they continue`, async () => {
       const world = await grown('large reads', 'a', 4, { tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES } })
       expect.is((await world.set('a', 'large', 'v'.repeat(VALUE_BYTES))).kind, 'set')
       await world.run(1000)

@@ -60,7 +60,7 @@ suite('large values over slow links', ({ test }) => {
   })
 
   test(
-    'a slower slave keeps its copy, as long as the logs of other partitions leave room',
+    'a slower slave keeps its replica, as long as the logs of other partitions leave room',
     async () => {
       const world = new World({ seed: 'slower slave', tuning: { logRetainBytes: 64_000_000, logBytesMin: 1000 } })
       for (const name of NAMES) world.add(name, originOf(PARTITIONS))

@@ -4,7 +4,7 @@ import { grown } from './scaling-world.js'
 const LARGE = 'v'.repeat(100_000)
 
 suite('a master that is short of memory', ({ test }) => {
-  test('refuses most large values, from whichever node, but neither small ones nor all', async () => {
+  test('rejects most large values, from whichever node, but neither small ones nor all', async () => {
     const world = await grown('short of memory', 'abc', 1)
     const set = async (name: string, value: string): Promise<string> => {
       const answer = await world.set(name, 'key', value)

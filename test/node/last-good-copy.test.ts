@@ -1,4 +1,4 @@
-/** Copies are made, moved and deleted while values are damaged (`src/node/snapshots/DESIGN.md`). */
+/** Tests creating, moving and deleting replicas while values are damaged (`src/node/snapshots/DESIGN.md`). */
 import { silentLogger, toBucket, toPartitionId } from '../../src/base/index.js'
 import {
   ALL_BUCKETS,
@@ -27,7 +27,7 @@ const VERIFIES = 'a master verifies its copy before another one is deleted'
 const keyOf = (at: number): Buffer => Buffer.from(`key ${at}`)
 const storageKey = (at: number, isBack = false): Buffer => dataKey(bucketOf(keyOf(at), 0), keyOf(at), isBack)
 
-/** Three nodes with one partition, whose logs are too short to fill a new copy. */
+/** Three nodes with one partition, whose logs are too short to fill a new replica. */
 class Nodes {
   readonly logged: string[] = []
   readonly world: World
@@ -62,7 +62,7 @@ class Nodes {
     return disk.get(storageKey(at)) ?? disk.get(storageKey(at, true))
   }
 
-  /** Flips a bit in the last byte of a value: another one on each node. */
+  /** Flips a bit in the last byte of a value: a different bit on each node. */
   damage(at: number, ...names: string[]): void {
     for (const name of names) {
       const bit = 8 * ((this.record(name, at)?.length ?? 0) - 1) + NAMES.indexOf(name)
@@ -70,7 +70,7 @@ class Nodes {
     }
   }
 
-  /** The same for all records that have this text. @returns their number */
+  /** Flips a bit in every record on a node that contains `text`. @returns the number of damaged records */
   damageAllWith(text: string, name: string): number {
     const { disk } = this.world.node(name)
     return this.recordsWith(text, name).filter(({ key, value }) =>
@@ -89,7 +89,7 @@ class Nodes {
     for (const [at, good] of NAMES.entries()) this.damage(at, ...NAMES.filter((name) => name !== good))
   }
 
-  /** Afterwards no value is in memory. */
+  /** Restarts nodes, so that they have no value cached in memory. */
   async restart(...names: string[]): Promise<void> {
     for (const name of names) this.world.crash(name, 'nothing')
     for (const name of names) this.world.start(name)
@@ -108,7 +108,7 @@ class Nodes {
     return this.world.running().reduce((sum, { driver }) => sum + (driver?.status().partitions.replicas ?? 0), 0)
   }
 
-  /** Moves the copy of a member to the new member n4. */
+  /** Moves the replica of a member to the new member n4. */
   async replace(name: string): Promise<void> {
     const { world } = this
     world.add('n4', { kind: 'joiner' }, [world.node('n1').address])
@@ -134,7 +134,9 @@ class Nodes {
 
 const OLD_TEXT = 'old'.repeat(70)
 
-/** As one program, because a slave stops at the first that needs a damaged record. */
+/**
+ * Runs the commands as one program, because a slave stops applying at the first program that needs a damaged record.
+ */
 const logAtOnce = (world: World, at: string, ...commands: string[][]): Promise<unknown> =>
   called(world, at, (store, answer) =>
     store.run({ database: 1, protocol: 2, steps: commands.map(stepOf) }, OPTIONS, answer)
@@ -211,7 +213,7 @@ suite('the last good copy of a value', ({ test }) => {
     await complete(nodes.world, 'n1', KEY_COUNT)
   })
 
-  test('is waited for if its node is away while the copy moves', async () => {
+  test('is waited for if its node is away while the replica moves', async () => {
     const nodes = await new Nodes('away').found()
     const { world } = nodes
     world.node('n1').origin = namedOrigin(NAMES, { partitions: 1, replicas: 2 })
@@ -276,7 +278,7 @@ suite('the last good copy of a value', ({ test }) => {
   })
 })
 
-suite('damage in a state that is copied', ({ test }) => {
+suite('damage in a state that is transferred', ({ test }) => {
   test('an export repairs values, and names lost ones; a move takes those along as holes', async () => {
     const nodes = await new Nodes('lost').found()
     nodes.damage(0, ...NAMES)
@@ -312,7 +314,7 @@ suite('damage in a state that is copied', ({ test }) => {
     await nodes.until(() => [master, 'n4'].every((name) => nodes.record(name, 1) !== undefined))
   })
 
-  test('a recovery continues from a damaged copy, without the logged writes that need its lost values', async () => {
+  test('a recovery continues from a damaged replica, without the logged writes that need its lost values', async () => {
     const nodes = await new Nodes('recover').found()
     const { world } = nodes
     const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
@@ -361,7 +363,7 @@ suite('damage in a state that is copied', ({ test }) => {
     expect.is(await run(world, survivor, 'get', 'text'), OLD_TEXT)
   })
 
-  test('and does so after a crash between them', async () => {
+  test('a recovery leaves out such programs also after a crash between the transaction and them', async () => {
     const write = async (world: World, master: string): Promise<void> => {
       // A large state is stored after every few entries. A lost value in another bucket then holds the recovery up.
       await world.set(master, 'padding', '.'.repeat(300_000))

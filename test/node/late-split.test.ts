@@ -27,7 +27,7 @@ const RIGHT = MAP.partitions[1] as MapPartition
 
 /**
  * Applies a split on a member that has had a replica of the right half.
- * @returns the replicas that it starts, or undefined if it refuses the split
+ * @returns the replicas that it starts, or undefined if it rejects the split
  */
 function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
   const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
@@ -61,7 +61,7 @@ function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
 }
 
 suite('a split whose right half has had a replica on this node', ({ test }) => {
-  test('keeps the keys as a stale copy, with the earlier term and vote floor', () => {
+  test('keeps the keys as a stale replica, with the earlier term and vote floor', () => {
     const started = splitOn(RIGHT.replicas[0] as MemberId)
     expect.equal(
       started?.map(({ revision, group }) => [revision, group.installing, group.hardState.term, group.voteFloor]),

@@ -4,7 +4,7 @@ import { filled, grown } from './scaling-world.js'
 const KEY_COUNT = 60
 
 suite('a local read', ({ test }) => {
-  test('is answered by another node while a partition returns to this one, and never says that its keys are missing', async () => {
+  test('is served by another node while a partition returns to this one, and never says that its keys are missing', async () => {
     const world = await grown('returning', 'abcd', 16, { replicas: 2, tuning: { replaceAfterMs: 3000 } })
     await filled(world, KEY_COUNT)
     await world.run(3000)
@@ -21,7 +21,7 @@ suite('a local read', ({ test }) => {
     expect.equal(kinds.filter((kind) => kind === 'value').length, KEY_COUNT, kinds.join())
   })
 
-  test('is answered by the only copy that is left, even if its node has restarted', async () => {
+  test('is served by the only replica that is left, even if its node has restarted', async () => {
     const world = await grown('left', 'ab', 2, { replicas: 2 })
     await filled(world, 4)
     await world.run(3000)

@@ -11,7 +11,7 @@ const needed = (bytes: number, neededIndex = 1, slave = SLAVE): Parameters<LogPa
   slave
 })
 
-suite('the pace of writes to a log that slaves still need', ({ test }) => {
+suite('throttling of writes to a log that slaves still need', ({ test }) => {
   test('follows the progress of the snapshot', () => {
     const pace = new LogPace(new Map<MemberId, number>())
     const progress = pace.begin(SLAVE, 100)
@@ -52,7 +52,7 @@ suite('the pace of writes to a log that slaves still need', ({ test }) => {
     )
   })
 
-  test('goes on holding writes while the partition waits for its turn, and others make progress', () => {
+  test('continues holding writes while the partition waits for its turn, and others make progress', () => {
     const node = new Map<MemberId, number>()
     const [waiting, other] = [new LogPace(node), new LogPace(node)]
     const holdsAt = (nowMs: number): boolean => {

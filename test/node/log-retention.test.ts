@@ -53,12 +53,12 @@ suite('a log that is longer than its share', ({ test }) => {
     expect.is(dropped(2, { allBytes: 12_000, otherBytes: 4000 }), 7, 'they do not')
   })
 
-  test('keeps up to two shares for a slave that answers, even if other logs leave no space', () => {
+  test('keeps up to two shares for a slave that responds, even if other logs leave no space', () => {
     expect.is(dropped(5, { allBytes: 12_000, otherBytes: 9000, isAnswering: true }), 5)
     expect.is(dropped(4, { allBytes: 12_000, otherBytes: 9000, isAnswering: true }), 7, 'two shares are 6000 bytes')
   })
 
-  test('keeps more for a slave that answers, until all logs together exceed their space by half', () => {
+  test('keeps more for a slave that responds, until all logs together exceed their space by half', () => {
     expect.is(dropped(2, { allBytes: 12_000, otherBytes: 7000, isAnswering: true }), 2)
     expect.is(dropped(2, { allBytes: 12_000, otherBytes: 8000, isAnswering: true }), 7)
   })

@@ -10,7 +10,7 @@ const OUTAGE_MS = 25_000
 /** A client of one node, with the timeout of a Redis connection. */
 class Client {
   hasLeft = false
-  /** The kind or the code of each answer, and the sum of an increment. */
+  /** The kind or the code of each result, and the sum of an increment. */
   readonly answers: string[] = []
   readonly store: StoreApi
   readonly options: StoreOptions = {
@@ -50,13 +50,13 @@ async function cluster(seed: string): Promise<{ world: World; master: string; sl
 }
 
 suite('requests that wait as long as a Redis command', ({ test }) => {
-  test('go on soon after an outage of 25 s, and a write that was under way is applied once', async () => {
+  test('continue soon after an outage of 25 s, and a write that was in flight is applied once', async () => {
     const { world, master, slaves, outsider } = await cluster('long waits')
     const [slave = '', other = ''] = slaves
     const clients = [slave, outsider].map((name) => new Client(world, name))
     const lastIndex = (): number => world.node(master).driver?.partitions()[0]?.appliedIndex ?? 0
     const before = lastIndex()
-    // The master applies the increments, but no answer and no commit index reaches their nodes.
+    // The master applies the increments, but no response and no commit index reaches their nodes.
     for (const name of [slave, outsider]) world.network.cut(world.node(master).address, world.node(name).address)
     for (const [at, client] of clients.entries()) client.increment(`sent ${at}`)
     await world.run(100)
@@ -99,7 +99,7 @@ suite('requests that wait as long as a Redis command', ({ test }) => {
     world.network.heal()
     for (const key of ['sent', 'unsent']) expect.is(await valueAt(world, slave, key), '10')
 
-    // With a master, the writes of a client that has left are carried out.
+    // With a master, the writes of a client that has left are executed.
     for (const name of 'abcd') {
       const hasty = Object.assign(new Client(world, name), { hasLeft: true })
       hasty.increment(`hasty ${name}`)

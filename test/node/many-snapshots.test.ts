@@ -7,12 +7,12 @@ const PARTITIONS = 64
 const KEYS = 10 * PARTITIONS
 /**
  * The time limit for receiving all snapshots (640 KB in total), in virtual ms. Receiving them took a minute when a node
- * accepted only a few snapshots at a time and refused the others.
+ * accepted only a few snapshots at a time and rejected the others.
  */
 const WHOLE_WITHIN_MS = 5000
 
 suite('a node that needs a snapshot of every partition', ({ test }) => {
-  test('has all its copies again within seconds [defect cockroach #38484]', async () => {
+  test('has all its replicas again within seconds [defect cockroach #38484]', async () => {
     const world = new World({ seed: 'many snapshots', tuning: { logRetainBytes: 50_000, logBytesMin: 500 } })
     for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: PARTITIONS }))
     for (const name of NAMES) world.start(name)

@@ -175,7 +175,7 @@ suite("a node's copy of the map", ({ test }) => {
 const spreadPart = (map: ClusterMap): ClusterMap => ({ ...map, requests: [] })
 
 suite('the distribution of the map', ({ test }) => {
-  test('sends only changes, never the whole map, while a cluster scales', async () => {
+  test('sends only changes, never the full map, while a cluster scales', async () => {
     const world = await grown('spread', 'abcdefg', 4)
     const { epoch } = mapOn(world, 'a')
     const kinds: string[] = []

@@ -5,7 +5,7 @@ import { fake } from './fake-context.js'
 
 const STRANGER = peerOf('stranger')
 
-suite('a stranger that claims to have a newer map', ({ test }) => {
+suite('a non-member that claims to have a newer map', ({ test }) => {
   test('is reported to operators only after the node has seen no member for ten seconds in a row', () => {
     let isAmongMembers = false
     const cluster = { map: undefined, memberOf: () => undefined, hasOthers: true, isAmongMembers: () => isAmongMembers }
@@ -15,13 +15,13 @@ suite('a stranger that claims to have a newer map', ({ test }) => {
       fake({ coordinatorMap: undefined }),
       0
     )
-    /** The stranger claims at `nowMs` to have a newer cluster map. Returns whether operators are told about it. */
+    /** The non-member claims at `nowMs` to have a newer cluster map. Returns whether operators are told about it. */
     const isMentioned = (nowMs: number): boolean => {
       trust.tick(nowMs)
       expect.not(trust.believes(STRANGER, nowMs))
       return trust.isContradicted(nowMs)
     }
-    expect.not(isMentioned(0)) // the node has just started, and the stranger has connected before any member
+    expect.not(isMentioned(0)) // the node has just started, and the non-member has connected before any member
     isAmongMembers = true
     trust.tick(1000)
     isAmongMembers = false

@@ -13,7 +13,7 @@ class Client {
   readonly world: World
   readonly at: string
   readonly seen: MapChange[] = []
-  /** Epochs of the answers that gave the whole map instead of changes. */
+  /** Epochs of the responses that contained the full map instead of changes. */
   readonly maps: number[] = []
   readonly since: number
   epoch: number
@@ -33,7 +33,7 @@ class Client {
     const process = node.processNumber
     this.#process = process
     node.driver.watchMap({ after: this.epoch, timeoutMs: 5000 }, (answer) => {
-      if (process !== node.processNumber) return // the process that was asked has ended
+      if (process !== node.processNumber) return // the process that received the request has ended
       this.#process = -1
       this.#take(answer)
     })
@@ -67,7 +67,7 @@ const isVoter = (world: World, name: string): boolean => {
   return map.members.some((member) => member.name === name && map.systemVoters.includes(member.id))
 }
 
-/** The answer of a node to one watch request. */
+/** The response of a node to one watch request. */
 async function watch(world: World, at: string, after: number, timeoutMs = 3000): Promise<MapAnswer> {
   let answer: MapAnswer | undefined
   world.node(at).driver?.watchMap({ after, timeoutMs }, (given) => {
@@ -85,7 +85,7 @@ const upTo = (first: number, last: number): number[] =>
 suite('a watcher of the cluster map', ({ test }) => {
   test('gets each change, with names, as soon as it is made, at any node', async () => {
     const world = await grown('told', 'abcd', 2)
-    await world.run(20_000) // until d has its share of the copies
+    await world.run(20_000) // until d has its share of the replicas
     const { epoch } = mapOn(world, 'd')
     const answers: MapAnswer[] = []
     for (const name of 'abcd')
@@ -105,14 +105,14 @@ suite('a watcher of the cluster map', ({ test }) => {
     }
   })
 
-  test('gets an answer without changes when its time is over, and continues from the same epoch', async () => {
+  test('gets a response without changes when its time is over, and continues from the same epoch', async () => {
     const world = await grown('quiet', 'ab', 2)
     const { epoch } = mapOn(world, 'a')
     for (const after of [epoch, epoch + 5])
       expect.equal(await watch(world, 'a', after), { kind: 'changes', epoch: after, changes: [] })
   })
 
-  test("gets changes from before the node's start if another node has them, otherwise the whole map", async () => {
+  test("gets changes from before the node's start if another node has them, otherwise the full map", async () => {
     const world = await grown('restarted', 'abc', 2)
     const { epoch } = mapOn(world, 'c')
     expect.is(await ask(world, 'a', 4), undefined)
@@ -130,7 +130,7 @@ suite('a watcher of the cluster map', ({ test }) => {
     expect.is((await watch(world, 'a', 0)).kind, 'map', 'no change made the first epoch')
   })
 
-  test('frees its place when it ends, and one watcher too many is refused as overloaded', async () => {
+  test('frees its permit when it ends, and one watcher too many is rejected as overloaded', async () => {
     const world = await grown('crowded', 'a', 2)
     const { driver } = world.node('a')
     const { epoch } = mapOn(world, 'a')

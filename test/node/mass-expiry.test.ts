@@ -36,7 +36,7 @@ async function runBeside(world: World, count: number, ms: number): Promise<void>
 }
 
 suite('many keys that expire together', ({ test }) => {
-  test('give way to clients, hold up no watched key, are not counted, and go quickly beside a few writes', async () => {
+  test('yield to clients, hold up no watched key, are not counted, and are removed quickly beside a few writes', async () => {
     const world = await grown('mass expiry', 'ab', 1)
     const master = world.node('a').driver?.partitions()[0]?.role === 'master' ? 'a' : 'b'
     const slave = master === 'a' ? 'b' : 'a'

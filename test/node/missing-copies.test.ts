@@ -6,7 +6,7 @@ import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const ids = (...members: readonly number[]): MemberId[] => members.map(toMemberId)
-/** One partition with four desired copies: three voters and a learner. */
+/** One partition with four desired replicas: three voters and a learner. */
 const MAP = foundMap({
   clusterId: clusterIdOf(1),
   clusterName: 'test',
@@ -23,8 +23,8 @@ const MAP_WITHOUT_LEARNER = {
 }
 
 /**
- * 1 if the partition lacks copies, otherwise 0. `report` is the last report of its master, or undefined
- * if there is none yet.
+ * 1 if the partition lacks replicas, otherwise 0. `report` is the last report of its master, or undefined if there is
+ * none yet.
  */
 function missing(
   report:
@@ -45,7 +45,7 @@ function missing(
   })
 }
 
-suite('a partition that lacks copies', ({ test }) => {
+suite('a partition that lacks replicas', ({ test }) => {
   test('is one whose master has not reported yet, or whose members are fewer than desired', () => {
     expect.is(missing({ voters: ids(1, 2, 3), learners: ids(4) }), 0)
     expect.is(missing(undefined), 1)
@@ -63,11 +63,11 @@ suite('a partition that lacks copies', ({ test }) => {
     )
   })
 
-  test('is not one whose missing copy is for a node that is configured, but was not started yet', () => {
+  test('is not one whose missing replica is for a node that is configured, but was not started yet', () => {
     expect.is(missing({ voters: ids(1, 2, 3), learners: ids(4), incomplete: ids(4) }, [], MAP_WITHOUT_LEARNER), 0)
   })
 
-  test('is not one whose missing copy was on a member that is lost for good', () => {
+  test('is not one whose missing replica was on a member that is permanently lost', () => {
     expect.is(missing({ voters: ids(1, 2, 3), learners: [] }, ids(4)), 0)
     expect.is(
       missing({ voters: ids(1, 2, 3), learners: ids(4) }, ids(3)),

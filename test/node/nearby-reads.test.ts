@@ -32,7 +32,7 @@ async function nearby(
 }
 
 suite('reads of many keys from the replicas of one node', ({ test }) => {
-  test('see what was just written, at a master and at slaves, and a node without a copy leaves the keys out', async () => {
+  test('see what was just written, at a master and at slaves, and a node without a replica leaves the keys out', async () => {
     const world = await grown('nearby', 'abcd', 1)
     const seen: string[] = []
     for (const at of 'abcd') {
@@ -50,7 +50,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
     expect.is((await nearby(world, 'a', keys, { bytesMax: 13 })).filter((value) => value !== LEFT_OUT).length, 3)
   })
 
-  test('leave out a key that has ended by the clock but not by the log, and the keys of its partition that follow it', async () => {
+  test('leave out a key that has expired by the clock but not by the log, and the keys of its partition that follow it', async () => {
     const world = await grown('nearby expiry', 'a', 1)
     await transact(
       world,

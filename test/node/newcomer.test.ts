@@ -10,7 +10,7 @@ import { grown, mapOn } from './scaling-world.js'
 const KEY_COUNT = 40
 const isReady = (world: World, name: string): boolean => world.node(name).driver?.readiness().ready === true
 
-suite('a new machine is ready when it has the copies that the cluster is missing', ({ test }) => {
+suite('a new machine is ready when it has the replicas that the cluster is missing', ({ test }) => {
   test(
     'so that all machines and their disks can be replaced, each as soon as the previous one is ready',
     async () => {
@@ -23,7 +23,7 @@ suite('a new machine is ready when it has the copies that the cluster is missing
       ] as const) {
         world.crash(lost, 'nothing')
         if (name === lost) world.wipe(name)
-        else world.add(name, { kind: 'joiner' }, [world.node('b').address]) // not as 'a' again: that node is the founder, and would found a new cluster on its empty disk
+        else world.add(name, { kind: 'joiner' }, [world.node('b').address]) // not as 'a' again: that node is the bootstrap member, and would bootstrap a new cluster on its empty disk
         world.start(name)
         expect.ok(
           await world.until(() => isReady(world, name), 60_000),
@@ -36,7 +36,7 @@ suite('a new machine is ready when it has the copies that the cluster is missing
   )
 
   test(
-    'even if two copies are desired, of which the second one does not vote',
+    'even if two replicas are desired, of which the second one does not vote',
     async () => {
       const world = await grown('two copies', 'ab', 2, { replicas: 2 })
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
@@ -126,7 +126,7 @@ suite('a new machine is ready when it has the copies that the cluster is missing
   )
 
   test(
-    'even if the configuration places the copies, and the machine takes the name of a lost one',
+    'even if the configuration places the replicas, and the machine takes the name of a lost one',
     async () => {
       const world = new World({ seed: 'a new slave' })
       const names = ['a', 'c', 'd', 'b'] // the first three are the voters of the Raft group that stores the cluster map
@@ -171,7 +171,7 @@ suite('a new machine is ready when it has the copies that the cluster is missing
   )
 
   test(
-    'even after a restart or under a new name; once it has been ready, it no longer waits for copies',
+    'even after a restart or under a new name; once it has been ready, it no longer waits for replicas',
     async () => {
       const world = await grown('declared gone', 'abc', 4)
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
@@ -227,14 +227,14 @@ suite('a new machine is ready when it has the copies that the cluster is missing
     { limitMs: 60_000 }
   )
 
-  test('and does not wait for copies that are only moved', async () => {
+  test('and does not wait for replicas that are only moved', async () => {
     const world = await grown('one more', 'abc', 16)
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     world.start('d')
     expect.ok(await world.until(() => isReady(world, 'd'), 3000), JSON.stringify(world.node('d').driver?.readiness()))
   })
 
-  test('a copy on a learner is enough if another voter would not improve the failure tolerance', async () => {
+  test('a replica on a learner is enough if another voter would not improve the failure tolerance', async () => {
     const members = (...ids: readonly number[]): MemberId[] => ids.map(toMemberId)
     const map = mapOn(await grown('counted', 'a', 1), 'a')
     const [partition] = map.partitions

@@ -8,7 +8,7 @@ import { expect, suite } from '../harness.js'
 const ADDRESS = '/ip4/10.0.0.3/tcp/9080'
 const PEER = '12D3KooWA8J7hW2aC7r2LcSdsAQWBNv8Sz1zwUAxX1fk8AyaoGpd' as PeerId
 
-suite('notices for operators', ({ test }) => {
+suite('connection diagnostics for operators', ({ test }) => {
   test('name the node that cannot be reached, if the file or the cluster map knows it', () => {
     const names: unknown[] = []
     const origin = { kind: 'named', peers: [{ name: 'listed', multiaddr: ADDRESS }] } as unknown as NodeOrigin

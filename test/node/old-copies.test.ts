@@ -7,8 +7,8 @@ import { ask, filled, grown, mapOn } from './scaling-world.js'
 const KEY_COUNT = 24
 
 /**
- * The nodes that have a copy of any partition, according to the cluster map on node `at`. The node named `late` is left
- * out.
+ * The nodes that have a replica of any partition, according to the cluster map on node `at`. The node named `late` is
+ * left out.
  */
 const holders = (world: World, at: string, late: string): string[] => {
   const { members, partitions } = mapOn(world, at)
@@ -26,7 +26,7 @@ async function kept(world: World, at: string): Promise<number> {
 }
 
 suite(
-  'a node that returns with copies from before a split or a merge, when all newer copies are lost for good',
+  'a node that returns with replicas from before a split or a merge, when all newer replicas are permanently lost',
   ({ test }) => {
     for (const [change, from, to] of [
       ['split', 1, 4],
@@ -68,7 +68,7 @@ suite(
       [1, 'wants to fill it again']
     ] as const) {
       test(
-        `keeps a copy from before a split if a partition that was split off has no other copy left, although the copy's own group ${does}`,
+        `keeps a replica from before a split if a partition that was split off has no other replica left, although the replica's own group ${does}`,
         async () => {
           const world = await grown('old whole', 'abcdefgh', 1, { tuning: { replaceAfterMs: 5000 } })
           await filled(world, KEY_COUNT)
@@ -158,7 +158,7 @@ suite(
     )
 
     test(
-      'keeps its copy of a right half that has been merged in the meantime, until the merged partition is safe on other nodes',
+      'keeps its replica of a right half that has been merged in the meantime, until the merged partition is safe on other nodes',
       async () => {
         const world = await grown('old right half', 'abcdef', 2, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
         await filled(world, KEY_COUNT)

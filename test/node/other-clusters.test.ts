@@ -9,7 +9,7 @@ import type { Hello } from '../../sim/world/stranger.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 
-/** How many other clusters a lone node knows of after `count` strangers have each claimed one. */
+/** How many other clusters a lone node knows of after `count` non-members have each claimed one. */
 async function afterVisits(count: number, said: Partial<Hello>, isClosed = false): Promise<number | undefined> {
   const world = new World({ seed: 'visits' })
   const node = world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
@@ -61,7 +61,7 @@ suite('handshakes of other clusters', ({ test }) => {
     expect.is(await afterVisits(1, { clusterName: 'other' }), 0)
   })
 
-  test('do not count if a stranger dials a cluster that has invites instead of a secret', async () => {
+  test('do not count if a non-member dials a cluster that has invites instead of a secret', async () => {
     expect.is(await afterVisits(1, {}, true), 0)
   })
 })

@@ -96,7 +96,7 @@ suite('nodes in the overlay', ({ before, test }) => {
     expect.equal(told, [])
   })
 
-  test('a first request over a new connection is not lost while the handshake is still under way', async () => {
+  test('a first request over a new connection is not lost while the handshake is still in progress', async () => {
     expect.ok(strangers().length > 0, 'every node is connected to a replica')
     for (const { name } of strangers().slice(0, 5)) {
       const begunMs = world.nowMs
@@ -147,7 +147,7 @@ suite('nodes in the overlay', ({ before, test }) => {
     expect.ok((world.node('j7').driver?.members() ?? []).every(({ health }) => health === 'alive'))
   })
 
-  test('a joiner that knows only a node without a vote finds the nodes that can admit it', async () => {
+  test('a joining node that knows only a node without a vote finds the nodes that can admit it', async () => {
     const door = strangers()[0]
     expect.ok(door, 'every node is connected to a voter')
     world.add('late', { kind: 'joiner' }, [door.address])
@@ -156,7 +156,7 @@ suite('nodes in the overlay', ({ before, test }) => {
     expect.ok(isAdmitted, `${world.node('late').driver?.status().reasons.join('; ')}`)
   })
 
-  test('can recover a quorum: the coordinator asks all of them for their copies', async () => {
+  test('can recover a quorum: the coordinator queries all of them for their replicas', async () => {
     world.crash('j8')
     await world.run(15_000)
     expect.is(await recover(world, 'a', ['j8']), undefined)
@@ -167,7 +167,7 @@ suite('a configuration that names more nodes than a full mesh allows', ({ test }
   const names = [...NAMED, ...Array.from({ length: 42 }, (_, i) => `n${i}`)]
   const world = new World({ seed: 'many named nodes', tuning: { meshMembersMax: 20 } })
 
-  test('connects all of these nodes for the founding, and closes most connections later', async () => {
+  test('connects all of these nodes for the bootstrap, and closes most connections later', async () => {
     for (const name of names) world.add(name, originOf(names))
     for (const name of names) world.start(name)
     const isFounded = await world.until(

@@ -56,7 +56,7 @@ suite('spans of keys', ({ test }) => {
   })
 })
 
-/** A key without a value stands for one that has ended. */
+/** A key without a value stands for one that has expired. */
 type Source = readonly FoundKey[]
 
 /** Reads a run as a replica does, but stops early now and then. */
@@ -218,7 +218,7 @@ suite('ListingCache', ({ test }) => {
     }
   })
 
-  test('forgets with the overlay, also a stretch that is being read', () => {
+  test('is invalidated with the write buffer, including a range that is being read', () => {
     const cache = new ListingCache(10_000)
     const overlay = new ValueOverlay(0, cache)
     keep(cache, 'a')
@@ -228,7 +228,7 @@ suite('ListingCache', ({ test }) => {
     expect.equal([isKept(cache, 'a'), isKept(cache, 'c')], [false, false])
   })
 
-  test('drops an unused stretch if its memory is full, all after a while, and keys that are written but not read', () => {
+  test('drops an unused cached range if its memory is full, all after a while, and keys that are written but not read', () => {
     const cache = new ListingCache(2000)
     for (const prefix of 'ace')
       keep(cache, prefix, () => {
@@ -257,7 +257,7 @@ suite('the cursor of a scan', ({ test }) => {
   }
   const cursor = encodeCursor(cluster, subject, { bucket: toBucket(5), after: Buffer.from('user7') })
 
-  test('is safe in a URL, and gives back its place', () => {
+  test('is safe in a URL, and decodes to its position', () => {
     for (const after of [undefined, Buffer.of(0), Buffer.alloc(1024, 0xff)]) {
       const text = encodeCursor(cluster, subject, { bucket: toBucket(1023), after })
       expect.is(encodeURIComponent(text), text)
@@ -265,7 +265,7 @@ suite('the cursor of a scan', ({ test }) => {
     }
   })
 
-  test('is refused if it is changed or cut anywhere', () => {
+  test('is rejected if it is changed or cut anywhere', () => {
     for (let at = 0; at < cursor.length; at++) {
       for (const changed of [
         cursor.slice(0, at),
@@ -277,7 +277,7 @@ suite('the cursor of a scan', ({ test }) => {
     }
   })
 
-  test('is refused in another cluster, and for another scan', () => {
+  test('is rejected in another cluster, and for another scan', () => {
     expect.is(decodeCursor(toClusterId('b'.repeat(32)), subject, cursor), 'belongs to another cluster')
     const changes: Array<Partial<ScanSubject>> = [
       { database: 4 },

@@ -2,7 +2,7 @@ import type { NodeInput } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { filled, grown } from './scaling-world.js'
 
-/** Formats an input of a node as text, for logs and comparisons. The callback that answers a client is left out. */
+/** Formats an input of a node as text, for logs and comparisons. The callback that responds to a client is left out. */
 const print = (input: NodeInput): string =>
   JSON.stringify(input, (_name, value: unknown) =>
     value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value

@@ -10,7 +10,10 @@ import { grown } from './scaling-world.js'
 
 type Call = string | { readonly step: ProgramStep; readonly requester?: Requester }
 
-/** The first seven concurrent calls are sent alone, so these follow seven others. The replies arrive in the array. */
+/**
+ * Sends calls so that they are batched: seven others go first, because the first seven concurrent calls are sent alone.
+ * The returned array fills as replies arrive.
+ */
 function sendBatched(world: World, at: string, calls: readonly Call[]): Array<Reply | undefined> {
   const { store } = world.node(at).driver!
   const replies = calls.map((): Reply | undefined => undefined)

@@ -41,7 +41,7 @@ suite('programs in a cluster', ({ test }) => {
   test('a large list survives a snapshot, a split and a new expiry, and a delete leaves no record of it', async () => {
     const world = await grown('large list', 'a', 1, { tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1 } })
     expect.is(await run(world, 'a', 'rpush', 'q', ...elements(3000, 100), ...elements(3, 9000)), 3003)
-    await world.run(2000) // the log has been cut by now
+    await world.run(2000) // the log has been compacted by now
     for (const name of 'bcd') {
       world.add(name, { kind: 'joiner' }, [world.node('a').address])
       world.start(name)
@@ -58,7 +58,7 @@ suite('programs in a cluster', ({ test }) => {
     expect.ok(await world.until(() => recordCounts(world).every((count) => count === 0), 60_000))
   })
 
-  test('without the reserve of its disk, workers add less than 2 MiB, and go on once that is deleted', async () => {
+  test('without the reserve of its disk, workers add less than 2 MiB, and continue once that is deleted', async () => {
     const world = await grown('no reserve', 'a', 1)
     await run(world, 'a', 'rpush', 'q', ...elements(100, 10))
     world.node('a').disk.availableBytes = -1
@@ -139,7 +139,7 @@ suite('programs in a cluster', ({ test }) => {
     expect.equal(await run(world, second, 'lrange', 'q', '0', '-1'), ['left'])
   })
 
-  test('a blocked command whose rights have ended passes its offer on to the next', async () => {
+  test('a blocked command whose permissions were invalidated passes its offer on to the next', async () => {
     const world = await grown('lapsed', 'abc', 1)
     let isRevoked = false
     const requester = {
@@ -202,7 +202,7 @@ suite('programs in a cluster', ({ test }) => {
     const waiters = [await pop(world, master === 'a' ? 'b' : 'a'), await pop(world, master)]
     const { replica } = [...queuesOf(world, master).all()][0]!
     await world.run(59_000)
-    // The master asks for a read index when a wait has ended.
+    // The master requests a read index when a wait has ended.
     let hasEnded = false
     const read = replica.read.bind(replica)
     replica.read = (...args) => {

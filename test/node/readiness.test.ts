@@ -2,8 +2,8 @@ import { expect, suite } from '../harness.js'
 import type { World } from '../../sim/world/world.js'
 import { grown } from './scaling-world.js'
 
-suite('a node that is cut off from all others', ({ test }) => {
-  test('is not ready, even if it is asked for the first time; it is ready again once it is back', async () => {
+suite('a node that is isolated from all others', ({ test }) => {
+  test('is not ready, even at the first check; it is ready again once it is back', async () => {
     const world = await grown('cut off', 'abcd', 1)
     for (const name of 'ad') {
       const isReady = (): boolean | undefined => world.node(name).driver?.readiness().ready

@@ -4,7 +4,7 @@ import { World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 
-/** Starts the nodes one after another. The first founds a cluster on its own, and the others join it. */
+/** Starts the nodes one after another. The first bootstraps a cluster on its own, and the others join it. */
 async function grown(
   seed: string,
   names: readonly string[],
@@ -70,7 +70,7 @@ function ask(
 
 suite('replicas that are placed by the coordinator', ({ test }) => {
   test(
-    'three nodes that joined by multiaddr alone hold three copies, and any one of the nodes may be lost',
+    'three nodes that joined by multiaddr alone hold three replicas, and any one of the nodes may be lost',
     async () => {
       for (const victim of ['a', 'b', 'c']) {
         const world = await grown(`three ${victim}`, ['a', 'b', 'c'])
@@ -119,7 +119,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  test('a node without copies also knows how many nodes may be lost', async () => {
+  test('a node without replicas also knows how many nodes may be lost', async () => {
     const world = await grown('no copies', ['a', 'b', 'c', 'd', 'e', 'f'], { partitions: 1 })
     const tolerances = (): string =>
       world
@@ -136,7 +136,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   })
 
   test(
-    'a fourth node takes its share, as state and not only as a copy of the log',
+    'a fourth node takes its share, as state and not only as log entries',
     async () => {
       const world = await grown('fourth', ['a', 'b', 'c'], { tuning: { logRetainBytes: 1, logBytesMin: 1000 } })
       await filled(world, 200)
@@ -157,7 +157,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   )
 
   test(
-    'a member that leaves hands over its copies first, and holds nothing afterwards',
+    'a member that leaves transfers its replicas first, and holds nothing afterwards',
     async () => {
       const world = await grown('leave', ['a', 'b', 'c', 'd'])
       await filled(world, 50)
@@ -217,7 +217,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   )
 
   test(
-    'leaving is refused with the reason if the copies could not be placed',
+    'leaving is rejected with the reason if the replicas could not be placed',
     async () => {
       const world = await grown('refused', ['a', 'b', 'c'])
       await settles(world, { a: 4, b: 4, c: 4 })
@@ -272,7 +272,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   )
 
   test(
-    'the system partition has as many voters as the number of members allows, and survives the loss of its founder',
+    'the system partition has as many voters as the number of members allows, and survives the loss of its bootstrap member',
     async () => {
       const world = await grown('voters', ['a', 'b', 'c', 'd', 'e'])
       const voters = (): number =>

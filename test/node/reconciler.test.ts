@@ -128,7 +128,7 @@ suite('a replica that the map does not place here', ({ test }) => {
     expect.equal(retired, [7])
   })
 
-  test('asks every second whether it is still needed, if its master is silent', () => {
+  test('polls every second whether it is still needed, if its master is silent', () => {
     const asked: Array<readonly [members: readonly number[], nowMs: number]> = []
     const reconciler = createReconciler()
     const replica = undesired({ isInstalling: false, lastLeaderContactMs: 600 }, asked)
@@ -140,7 +140,7 @@ suite('a replica that the map does not place here', ({ test }) => {
   })
 })
 
-suite('a master whose slave has no usable copy', ({ test }) => {
+suite('a master whose slave has no usable replica', ({ test }) => {
   /**
    * The replica on member 1, which is either the master or damaged. Member 2 is a learner that needs a
    * snapshot but gets none.
@@ -190,7 +190,7 @@ suite('a master whose slave has no usable copy', ({ test }) => {
     return times
   }
 
-  test('reports the unusable copy after replaceAfterMs', () => {
+  test('reports the unusable replica after replaceAfterMs', () => {
     expect.equal(
       reportedAt([
         [true, 1000],
@@ -247,7 +247,7 @@ suite('the report that is sent when a learner is added', ({ test }) => {
     return reports
   }
 
-  test('does not let the copy count as made', () => {
+  test('does not let the replica count as made', () => {
     const reports = reportsAfterAdding()
     const reportOf: Parameters<typeof missingCopies>[0]['reportOf'] = (partition) =>
       reports.of(partition) ?? { voters: placed.systemVoters, learners: [] }
@@ -265,8 +265,8 @@ suite('the report that is sent when a learner is added', ({ test }) => {
 
 suite('a new master', ({ test }) => {
   // A follower counts as caught up if it has all that was committed at the last heartbeat. Before a new master's first
-  // heartbeat, any follower that answers passes this check.
-  test('keeps an old copy until the new one has the log up to the last change of the replicas', () => {
+  // heartbeat, any follower that responds passes this check.
+  test('keeps an old replica until the new one has the log up to the last configuration change', () => {
     const steps: string[] = []
     const reconciler = reconcilerWith(
       () => {},

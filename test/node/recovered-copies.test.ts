@@ -30,7 +30,7 @@ const MAP = mapOf(4)
 const ALL: BucketRange = { first: toBucket(0), last: toBucket(1023) }
 const LOST = [toMemberId(3), toMemberId(4)]
 
-/** A reported copy of a partition whose voters are member 1 and the lost members. */
+/** A reported replica of a partition whose voters are member 1 and the lost members. */
 const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupCopy => ({
   partition: toPartitionId(partition),
   term: toTerm(1),
@@ -47,8 +47,8 @@ const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupCopy 
 const rangeOf = (partition: number): BucketRange => partitionById(MAP, toPartitionId(partition))?.range ?? ALL
 
 /**
- * What the coordinator decides in a recovery if members 1, 2, … hold these copies. Each row is [partition id, member
- * whose copy is used, the partition's last hash bucket]. The third value is 'empty' if the partition starts without
+ * What the coordinator decides in a recovery if members 1, 2, … hold these replicas. Each row is [partition id, member
+ * whose replica is used, the partition's last hash bucket]. The third value is 'empty' if the partition starts without
  * data.
  */
 const decided = (...copies: ReadonlyArray<readonly GroupCopy[]>): unknown[] => decidedOn({}, ...copies)
@@ -94,8 +94,8 @@ function decidedOn(
     ])
 }
 
-suite('the copies that partitions continue from after a recovery', ({ test }) => {
-  test('are older than a split if the right half has no copy of its own', () => {
+suite('the replicas that partitions continue from after a recovery', ({ test }) => {
+  test('are older than a split if the right half has no replica of its own', () => {
     expect.equal(decided([copy(0, ALL)], []), [
       [0, 1, 255],
       [1, 1, 511],
@@ -120,7 +120,7 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
     )
   })
 
-  test('are the newest of the copies that are older than a split', () => {
+  test('are the newest of the replicas that are older than a split', () => {
     expect.equal(decided([copy(0, ALL)], [copy(2, { first: toBucket(512), last: toBucket(1023) })]), [
       [0, 1, 255],
       [1, 1, 511],
@@ -140,7 +140,7 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
     ])
   })
 
-  test('include the right neighbour if the copy has absorbed it, but not if the copy is only older than the split', () => {
+  test('include the right neighbour if the replica has absorbed it, but not if the replica is only older than the split', () => {
     const left = { first: toBucket(0), last: toBucket(511) }
     const merging = {
       ...MAP,
@@ -165,7 +165,7 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
     ])
   })
 
-  test('can be on several members if they are older than a merge; new partitions then get the keys that the first copy lacks', () => {
+  test('can be on several members if they are older than a merge; new partitions then get the keys that the first replica lacks', () => {
     const [left, right] = [
       { first: toBucket(0), last: toBucket(511) },
       { first: toBucket(512), last: toBucket(1023) }
@@ -185,7 +185,7 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
     )
   })
 
-  test('are not chosen for groups that still have a master and will split, but for partitions whose only copy is older than a split', () => {
+  test('are not chosen for groups that still have a master and will split, but for partitions whose only replica is older than a split', () => {
     const whole = [1, 2].map(() => [{ ...copy(0, ALL), voters: [1, 2, 3].map(toMemberId), isMaster: true }])
     expect.equal(decided(...whole), [])
     const continuing = [1, 2].map(() => [
@@ -199,11 +199,11 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
     ])
   })
 
-  test('are not copies that were reported before the members last changed, because the group may have been recovered elsewhere since', () => {
+  test('are not replicas that were reported before the members last changed, because the group may have been recovered elsewhere since', () => {
     expect.equal(decidedOn({ map: { ...MAP, epoch: toEpoch(7) } }, [copy(0, ALL)])[0], [0, 1, 'empty'])
   })
 
-  test('are not copies of lost members, even if these members answered a moment ago', () => {
+  test('are not replicas of lost members, even if these members responded a moment ago', () => {
     expect.equal(decidedOn({ lost: [toMemberId(1)] }, [copy(0, rangeOf(0), 20)], [copy(0, rangeOf(0))])[0], [0, 2, 255])
   })
 
@@ -251,7 +251,7 @@ suite('the copies that partitions continue from after a recovery', ({ test }) =>
     expect.equal(recovery.complete(MAP, command).groups, [])
   })
 
-  test('are not on a member that has died since it reported its copies', () => {
+  test('are not on a member that has died since it reported its replicas', () => {
     expect.equal(decidedOn({ dies: toMemberId(2) }, [copy(0, ALL)], [copy(0, ALL, 20)])[0], [0, 1, 255])
   })
 

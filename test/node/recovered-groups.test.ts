@@ -41,7 +41,7 @@ const found = (partitionCount: number): ClusterMap =>
     replicaCount: 0
   })
 const FOUNDING = found(1)
-/** A cluster map in which the partition has lost all its copies, and starts again empty on this node. */
+/** A cluster map in which the partition has lost all its replicas, and starts again empty on this node. */
 const RECOVERED: ClusterMap = {
   ...FOUNDING,
   partitions: FOUNDING.partitions.map((placed) => ({
@@ -199,7 +199,7 @@ suite('a replica with damaged records', ({ test }) => {
 })
 
 suite('a recovery of the cluster map', ({ test }) => {
-  test('is not remembered if a snapshot of the map is just arriving: this node would begin a second map once it gives up its copy', () => {
+  test('is not remembered if a snapshot of the map is just arriving: this node would begin a second map once it drops its replica', () => {
     const group = { ...emptyPartition.group, installing: true }
     const started = new Started(
       { ...FOUNDING, systemVoters: [toMemberId(2)] },

@@ -8,8 +8,8 @@ import { complete, filled, grown, isReady, mapOn } from './scaling-world.js'
 const KEY_COUNT = 40
 
 /**
- * A cluster that lost all nodes but `a`, and was forced to go on without them (`recover`). New nodes `x` and `y` then
- * joined and got replicas.
+ * A cluster that lost all nodes but `a`, and was forced to continue without them (`recover`). New nodes `x` and `y`
+ * then joined and got replicas.
  */
 async function survivedBy(seed: string): Promise<World> {
   const world = await grown(seed, 'abcd', 8, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
@@ -28,7 +28,7 @@ async function survivedBy(seed: string): Promise<World> {
 }
 
 /**
- * The partitions that had lost all copies and started again on `a`, without data.
+ * The partitions that had lost all replicas and started again on `a`, without data.
  * @param isPlaced whether `a` still has a replica of them
  */
 function continuedEmpty(world: World, isPlaced: boolean): readonly PartitionId[] {
@@ -42,7 +42,7 @@ function continuedEmpty(world: World, isPlaced: boolean): readonly PartitionId[]
   return found.map(({ id }) => id)
 }
 
-suite('a partition that was recovered without any copy', ({ test }) => {
+suite('a partition that was recovered without any replica', ({ test }) => {
   test(
     'does not start empty again on the same node if the vote record of its replica there is damaged',
     async () => {

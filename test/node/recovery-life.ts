@@ -15,8 +15,8 @@ const DEPARTED_US = 2_000_000
 const pick = <Value>(random: Prng, values: readonly Value[]): Value => values[random.below(values.length)] as Value
 
 /**
- * Asks a node to recover the cluster without the nodes in `lost`, which are lost for good.
- * @returns why it refused, or undefined if it did not
+ * Tells a node to recover the cluster without the nodes in `lost`, which are permanently lost.
+ * @returns the error, or undefined on success
  */
 export async function recover(world: World, at: string, lost: readonly string[]): Promise<KvErrorDetail | undefined> {
   let answer: readonly [KvErrorDetail | undefined] | undefined
@@ -46,7 +46,7 @@ export async function takesWrites(world: World, names: readonly string[]): Promi
       expect.is((await world.set(name, `after ${i}`, name, 20_000)).kind, 'set', `${i} through ${name}`)
 }
 
-/** Asks node `at` to make member `name` leave the cluster. @returns why the node refused, or undefined if it did not */
+/** Tells node `at` to make member `name` leave the cluster. @returns the error, or undefined on success */
 export async function leave(world: World, at: string, name: string): Promise<KvErrorDetail | undefined> {
   let answer: readonly [KvErrorDetail | undefined] | undefined
   world.node(at).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
@@ -132,9 +132,9 @@ async function heldKeys(world: World, names: readonly string[]): Promise<Set<str
 }
 
 /**
- * A cluster loses any number of machines for good at any moment, maybe while it scales or a member leaves. An operator
- * recovers it and adds new machines. Afterwards every key with a remaining copy must be readable, all partitions must
- * take writes, and the cluster must tolerate as many failures as before.
+ * Runs one random scenario. A cluster permanently loses any number of machines at any moment, maybe while it scales or
+ * a member leaves. An operator recovers it and adds new machines. Afterwards every key with a remaining replica must be
+ * readable, all partitions must take writes, and the cluster must tolerate as many failures as before.
  */
 export async function recoveryLife(seed: string, options: Partial<WorldOptions> = {}): Promise<void> {
   const random = new Prng(`recovery ${seed}`)
@@ -158,7 +158,7 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
 
   const late = leaver === undefined && names.length > 4 && random.below(3) === 0 ? pick(random, names) : undefined
   if (late !== undefined) {
-    // `late` is down while a new member joins, so its copies and its map fall behind those of the others
+    // `late` is down while a new member joins, so its replicas and its map fall behind those of the others
     world.crash(late, 'nothing')
     await joins(
       world,
@@ -172,9 +172,9 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
   if (lost.length === members.length) lost.pop()
   if (lost.length === 0) lost.push(members[0] as string)
   const left = [...members.filter((name) => !lost.includes(name)), ...(late === undefined ? [] : ['new'])]
-  // In some runs the lost nodes are cut off, not crashed. This is not done while a member is leaving, because each side
-  // might then remove the other side's members from its map. A node takes a newer map only from members of its own map,
-  // so the lost nodes might never learn that they were declared lost.
+  // In some runs the lost nodes are isolated, not crashed. This is not done while a member is leaving, because each
+  // side might then remove the other side's members from its map. A node takes a newer map only from members of its own
+  // map, so the lost nodes might never learn that they were declared lost.
   const isCutOff = leaver === undefined && random.below(3) === 0
   if (isCutOff) {
     world.partition(lost, left)
@@ -186,9 +186,9 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
     }
   }
   if (late !== undefined && left.includes(late)) world.start(late)
-  // meanwhile, nodes delete their old copies of partitions that had moved to the lost machines.
+  // meanwhile, nodes delete their old replicas of partitions that had moved to the lost machines.
   await world.run(pick(random, [500, 1000, 10_000]))
-  // The leaving member has handed everything over to the lost machines.
+  // The leaving member has transferred all its replicas to the lost machines.
   if (left.some((name) => world.node(name).hasDeparted)) return
   const held = await heldKeys(world, left)
   // A leaving member continues to leave, unless all other members are lost.
@@ -198,11 +198,11 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
     .members.map(({ name }) => name)
     .filter((name) => lost.includes(name) || !world.node(name).isUp)
   const { acknowledged, stop } = writeOn(world, asked) // partitions that still have a quorum take writes
-  // Two operators may ask for a recovery at the same time.
+  // Two operators may request a recovery at the same time.
   world.node(other).driver?.recover(away, { timeoutMs: 30_000 }, () => {})
   let refusal = await recover(world, asked, away)
   if (/again.* in a minute|after a minute: try again/.test(JSON.stringify(refusal))) {
-    // the answer says to try again after a minute
+    // the response says to try again after a minute
     await world.run(60_000)
     refusal = await recover(world, asked, away)
   }

@@ -15,7 +15,7 @@ import { ask, complete, filled, grown, isReady, mapOn } from './scaling-world.js
 /** The number of random runs. Their seeds are 0, 1, 2 and so on. `recoveryLife` accepts any other seed, too. */
 const LIFE_COUNT = 12
 
-suite('a cluster that has lost its quorums for good', ({ test }) => {
+suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'continues with the one node of three that is left, and with all its data',
     async () => {
@@ -73,7 +73,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
   )
 
   test(
-    'continues with the copies of a leaving member, even if that is the only node left',
+    'continues with the replicas of a leaving member, even if that is the only node left',
     async () => {
       const world = await grown('leaver', 'abcde', 8)
       await filled(world, 30)
@@ -95,7 +95,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
   )
 
   test(
-    'asks for all unreachable nodes to be named, including a leaving one',
+    'requires all unreachable nodes to be named, including a leaving one',
     async () => {
       const world = await grown('leaver away', 'abcde', 8)
       expect.is(await leave(world, 'a', 'd'), undefined)
@@ -127,7 +127,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
     'does not count a replica that was removed and added again, and is still empty',
     async () => {
       const world = await grown('removed', 'abcd', 2, { tuning: { replaceAfterMs: 20_000 } })
-      // A copy moves from c to d now, and back to c after d is lost. Node b is cut off from a, so a cannot tell it
+      // A replica moves from c to d now, and back to c after d is lost. Node b is isolated from a, so a cannot tell it
       // about these moves.
       world.partition(['a'], ['b'])
       await world.run(1500)
@@ -176,7 +176,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
   )
 
   test(
-    'waits for the newest copy while it cannot be read, and continues without this copy once its node is declared lost too',
+    'waits for the newest replica while it cannot be read, and continues without this replica once its node is declared lost too',
     async () => {
       for (const end of ['read again', 'given up'] as const) {
         const world = await grown(`unreadable, ${end}`, 'abc', 1)
@@ -206,7 +206,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
   )
 
   test(
-    'continues from the copy that has all acknowledged writes, even if another log is longer',
+    'continues from the replica that has all acknowledged writes, even if another log is longer',
     async () => {
       const world = await grown('longer log', 'abcde', 1, { replicas: 5 })
       await filled(world, 5)
@@ -236,7 +236,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
   )
 
   test(
-    'continues from the newest copy, even if that copy was unreadable for a moment and was being replaced by a snapshot from a lost node',
+    'continues from the newest replica, even if that replica was unreadable for a moment and was being replaced by a snapshot from a lost node',
     async () => {
       const world = await grown('half filled', 'abc', 1)
       await filled(world, 10)
@@ -284,7 +284,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
   )
 
   test(
-    "has one coordinator, even if no copy of the map's log is left and two nodes are asked at once",
+    "has one coordinator, even if no copy of the map's log is left and two nodes get the request at once",
     async () => {
       const world = await grown('asked twice', 'abcdefgh', 4)
       await world.run(3000)
@@ -378,7 +378,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
   )
 
   test(
-    'stops nodes that were only cut off, whatever they have decided in the meantime',
+    'stops nodes that were only isolated, whatever they have decided in the meantime',
     async () => {
       const world = await grown('cut off', 'abc', 4)
       world.partition(['a', 'b'], ['c'])
@@ -396,7 +396,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  test('gets the requests of a node that was given up as soon as that node knows it, although its old copies still have a quorum', async () => {
+  test('gets the requests of a node that was declared lost as soon as that node knows it, although its old replicas still have a quorum', async () => {
     const world = await grown('told', 'ab', 1)
     await world.run(5000)
     world.crash('a')
@@ -410,7 +410,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
   })
 
   test(
-    'leaves copies where the configuration places them, for new machines with the same names',
+    'leaves replicas where the configuration places them, for new machines with the same names',
     async () => {
       const names = [...'abc']
       const world = new World({ seed: 'placed' })
@@ -472,10 +472,10 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  // With seed 820011, a partition is recovered from a copy that predates the partition's last split.
+  // With seed 820011, a partition is recovered from a replica that predates the partition's last split.
   for (const seed of [...Array(LIFE_COUNT).keys(), 820011]) {
     test(
-      `keeps every key with a remaining copy, and becomes as safe as it was: life ${seed}`,
+      `keeps every key with a remaining replica, and becomes as safe as it was: seed ${seed}`,
       () => recoveryLife(String(seed)),
       { limitMs: 60_000 }
     )

@@ -22,7 +22,7 @@ const WRITES_EVERY_MS = [250, 20]
 
 suite('a slave that needs a snapshot', ({ test }) => {
   test(
-    'catches up while clients write: writes are slowed down before its copy is given up',
+    'catches up while clients write: writes are slowed down before its replica is dropped',
     async () => {
       for (const everyMs of WRITES_EVERY_MS) await becomesWhole(everyMs)
     },

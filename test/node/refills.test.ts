@@ -36,7 +36,7 @@ async function startCluster(): Promise<World> {
 }
 
 /**
- * Waits until node c has a state (its applied data), then makes one disk read fail, so that c gives up that state and
+ * Waits until node c has a state (its applied data), then makes one disk read fail, so that c discards that state and
  * needs a snapshot.
  */
 async function failRead(world: World): Promise<void> {
@@ -136,7 +136,7 @@ suite('a replica without a state that no snapshot reaches', ({ test }) => {
     expect.ok(await world.until(() => roleOfC(world) === 'slave', 70_000))
   })
 
-  test('has writes refused while its log is full and the quorum needs it, until a snapshot arrives', async () => {
+  test('has writes rejected while its log is full and the quorum needs it, until a snapshot arrives', async () => {
     const world = await startCluster()
     const deliverSnapshots = loseSnapshots(world)
     await failRead(world)

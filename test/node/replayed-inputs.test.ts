@@ -47,7 +47,7 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
   }
 }
 
-/** Everything that one process of a node received from outside, and the effects that it asked for. */
+/** Everything that one process of a node received from outside, and the effects that it emitted. */
 class Recording {
   readonly steps: Step[] = []
   readonly effects: string[] = []
@@ -113,7 +113,7 @@ class Recording {
       )
   }
 
-  /** Runs the steps on a new node that has no disk and no network. @returns the effects that this node asks for */
+  /** Runs the steps on a new node that has no disk and no network. @returns the effects that this node emits */
   replay(steps = this.steps): string[] {
     expect.ok(this.#start)
     const [options, boot, ports, nowMs] = this.#start
@@ -145,8 +145,8 @@ class Recording {
 }
 
 /**
- * Records four nodes. Three of them take writes and split their partitions; then the fourth joins, and some copies move
- * to it.
+ * Records four nodes. Three of them take writes and split their partitions; then the fourth joins, and some replicas
+ * move to it.
  */
 async function record(): Promise<readonly Recording[]> {
   const world = new World({ seed: 'replay' })

@@ -30,7 +30,7 @@ function masterOf(world: World): { readonly name: string; readonly term: number 
 }
 
 suite('the trace of a request', ({ test }) => {
-  test('names master, term and acknowledgements, through the master, a slave and a node without a copy', async () => {
+  test('names master, term and acknowledgements, through the master, a slave and a node without a replica', async () => {
     const world = await grown('traces', 'abcd', 1)
     const master = masterOf(world)
     for (const at of 'abcd') {
@@ -47,7 +47,7 @@ suite('the trace of a request', ({ test }) => {
     }
   })
 
-  test('shows the attempts that failed, and claims nothing of a replica that has not answered', async () => {
+  test('shows the attempts that failed, and claims nothing of a replica that has not responded', async () => {
     const world = await grown('failed traces', 'abc', 1)
     const frozen = masterOf(world).name
     const [at = '', other = ''] = ['a', 'b', 'c'].filter((name) => name !== frozen)

@@ -41,7 +41,7 @@ suite('members that crash soon after each start', ({ test }) => {
     [500, 1500],
     [1500, 100]
   ] as const) {
-    test(`lose their copies to others if they are up for ${upMs} ms and down for ${downMs} ms, although the failure detector never declares them dead`, async () => {
+    test(`lose their replicas to others if they are up for ${upMs} ms and down for ${downMs} ms, although the failure detector never declares them dead`, async () => {
       const world = await grown(`restless ${upMs}`, 'abcd', 4, { tuning })
       expect.ok(await crashing(world, 'c', { upMs, downMs, limitMs: 60_000 }, () => !isPlaced(world, 'c')))
       await crashing(world, 'c', { upMs, downMs, limitMs: 20_000 })
@@ -51,7 +51,7 @@ suite('members that crash soon after each start', ({ test }) => {
     })
   }
 
-  test('lose their copies to others if they run, but are unreachable for three of every four seconds', async () => {
+  test('lose their replicas to others if they run, but are unreachable for three of every four seconds', async () => {
     const world = await grown('restless network', 'abcd', 4, { tuning })
     // The time depends on which probes fall into the gaps: 32 to 360 s in 24 seeds.
     for (const endMs = world.nowMs + 900_000; isPlaced(world, 'c') && world.nowMs < endMs;) {
@@ -63,7 +63,7 @@ suite('members that crash soon after each start', ({ test }) => {
     expect.not(isPlaced(world, 'c'))
   })
 
-  test('keep their copies if no other member can take them', async () => {
+  test('keep their replicas if no other member can take them', async () => {
     const world = await grown('restless, one of three', 'abc', 4, { tuning })
     await world.run(20_000)
     const { epoch } = mapOn(world, 'a')
@@ -71,7 +71,7 @@ suite('members that crash soon after each start', ({ test }) => {
     expect.is(mapOn(world, 'a').epoch, epoch)
   })
 
-  test('run long enough for the copies to move away from them and from another member that is lost', async () => {
+  test('run long enough for the replicas to move away from them and from another member that is lost', async () => {
     const world = await grown('restless beside a loss', 'abcde', 4, { tuning })
     await world.run(10_000)
     world.lose('b')

@@ -23,7 +23,7 @@ const tokenOf = (name: string, secret: string): MapToken => ({
   databases: []
 })
 
-/** Makes a call, and tells the code of its failure, or undefined. */
+/** Makes a call, and passes its error, or undefined on success, to `ended`. */
 type Call = (api: NodeApi, options: CallOptions, ended: ChangeCallback) => void
 
 const told =
@@ -73,7 +73,7 @@ const STORE_CALLS: Readonly<Record<string, Call>> = {
 
 /**
  * Makes the calls together.
- * @param token the name of the token, which the node judges by its own map
+ * @param token the name of the token, which the node checks against its own map
  * @returns `done`, or the codes of the errors
  */
 async function outcomes(world: World, at: string, calls: readonly Call[], token?: string): Promise<string[]> {
@@ -95,8 +95,7 @@ async function outcomes(world: World, at: string, calls: readonly Call[], token?
 }
 
 /**
- * A cluster in which `deaf` has missed the revocation of the token `web`, and gets no news of the map for another
- * second.
+ * A cluster in which `deaf` has missed the revocation of the token `web`, and gets no map updates for another second.
  */
 async function afterMissedRevocation(names: string, deaf: string): Promise<World> {
   const world = await grown(`missed ${deaf}`, names, 1)
@@ -116,10 +115,10 @@ suite('a node that has missed a revocation', ({ test }) => {
     ['with a replica', 'c'],
     ['without a replica', 'd']
   ] as const) {
-    test(`carries out no call of the store for that token, ${what}`, async () => {
+    test(`executes no call of the store for that token, ${what}`, async () => {
       const world = await afterMissedRevocation(deaf === 'c' ? 'abc' : 'abcd', deaf)
       expect.is(world.node(deaf).driver?.status().partitions.replicas, deaf === 'c' ? 1 : 0)
-      // The master's refusal of a write may wait for the map for so long that the write is given up.
+      // The master's rejection of a write may wait for the map for so long that the write times out.
       for (const outcome of await outcomes(world, deaf, Object.values(STORE_CALLS), 'web'))
         expect.match(outcome, /^(unauthorized|write_unknown)$/)
       expect.is(await valueAt(world, 'a', 'password'), 'new')
@@ -157,7 +156,7 @@ suite('a node that has missed a revocation', ({ test }) => {
 })
 
 suite('a revocation', ({ test }) => {
-  test('is not confirmed while a partition has no master, however often it is asked for', async () => {
+  test('is not confirmed while a partition has no master, however often it is requested', async () => {
     const world = await grown('unconfirmed', 'abc', 4, { replicas: 1 })
     await outcomes(world, 'a', [add('web')])
     world.crash('c')
@@ -193,7 +192,7 @@ suite('a revocation', ({ test }) => {
     expect.equal(await outcomes(world, 'c', [write], 'app'), ['done'])
   })
 
-  test("of an administrator's own token is answered as done", async () => {
+  test("of an administrator's own token is reported as done", async () => {
     const world = await grown('own', 'abc', 2)
     for (const at of 'abc') {
       await outcomes(world, at, [add(at)])
@@ -201,7 +200,7 @@ suite('a revocation', ({ test }) => {
     }
   })
 
-  test("delays no request by a lost frame, even if the coordinator's news comes late", async () => {
+  test("delays no request by a lost frame, even if the coordinator's update arrives late", async () => {
     const world = await grown('late news', 'abc', 1)
     await outcomes(world, 'a', [add('web')])
     const [slave, master] = [world.node('c'), world.node('a')]

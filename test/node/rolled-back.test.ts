@@ -18,7 +18,7 @@ suite('disks that are rolled back before any other node knows how much they had'
       world.crash(name, 'nothing')
       world.node(name).disk.restore(image)
     }
-    // If the leader (a) was rolled back, cut off c, the only node that still has all writes, so that c takes no part in
+    // If the leader (a) was rolled back, isolate c, the only node that still has all writes, so that c takes no part in
     // the election.
     if (names.includes('a')) world.partition([...names], ['c'])
     for (const name of names) world.start(name)
@@ -33,7 +33,7 @@ suite('disks that are rolled back before any other node knows how much they had'
       .map(({ driver }) => driver?.status().failureTolerance)
       .join()
 
-  test('both slaves get the whole state from a master that still leads, and nothing is lost', async () => {
+  test('both slaves get the full state from a master that still leads, and nothing is lost', async () => {
     const world = await rolledBack('both slaves', 'bc')
     expect.ok(await world.until(() => tolerances(world) === '1,1,1', 10_000), tolerances(world))
     await complete(world, 'b', 20)
@@ -42,7 +42,7 @@ suite('disks that are rolled back before any other node knows how much they had'
     expect.is((await world.set('b', 'key', 'after', 10_000)).kind, 'set')
   })
 
-  test('the only complete copy is not deleted when another node gets a copy', async () => {
+  test('the only complete replica is not deleted when another node gets a replica', async () => {
     const world = await rolledBack('all others, and one more', 'ab', 10_000)
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     world.start('d')

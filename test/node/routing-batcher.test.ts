@@ -56,7 +56,7 @@ suite('the routing batcher', ({ test }) => {
     const clients = new Clients(1, 400)
     expect.is(clients.finish(10).send(10), 0)
     expect.is(clients.send(0, BATCH_WAIT_MS_MAX), 10)
-    clients.inFlight.splice(0, 10) // these never finish
+    clients.inFlight.splice(0, 10) // these requests never finish
     expect.is(clients.finish(10).send(10), 10)
   })
 

@@ -5,7 +5,7 @@ import { expect, suite } from '../harness.js'
 import { leave, recover } from './recovery-life.js'
 import { ask, complete, ends, filled, isReady, mapOn, planAt } from './scaling-world.js'
 
-/** A configuration file with `nodes` and `master_slaves`; without groups the coordinator places three copies. */
+/** A configuration file with `nodes` and `master_slaves`; without groups the coordinator places three replicas. */
 function file(
   world: World,
   partitions: number,
@@ -170,7 +170,7 @@ suite('a configuration file that has changed', ({ test }) => {
   )
 
   test(
-    'keeps its copies on a slave that was away while a plan was cancelled and the next one began',
+    'keeps its replicas on a slave that was away while a plan was cancelled and the next one began',
     async () => {
       const names = ['n1', 'n2', 'n3', 'n4']
       const world = new World({ seed: 'a slave away', tuning: { replaceAfterMs: 10_000, planStallMsMax: 20_000 } })
@@ -231,7 +231,7 @@ suite('a configuration file that has changed', ({ test }) => {
   )
 
   test(
-    'can be undone even if the node with the only copy of a partition before the change is lost; its replacement gets the partition back',
+    'can be undone even if the node with the only replica of a partition before the change is lost; its replacement gets the partition back',
     async () => {
       const world = new World({ seed: 'nowhere to return', tuning: { replaceAfterMs: 10_000, planStallMsMax: 20_000 } })
       const names = ['n1', 'n2', 'n3', 'n4', 'n5']
@@ -256,7 +256,7 @@ suite('a configuration file that has changed', ({ test }) => {
   )
 
   test(
-    'takes back the leave of a member on which it places copies',
+    'takes back the leave of a member on which it places replicas',
     async () => {
       const names = ['n1', 'n2', 'n3', 'n4']
       const world = new World({ seed: 'A3', tuning: { replaceAfterMs: 10_000 } })
@@ -274,7 +274,7 @@ suite('a configuration file that has changed', ({ test }) => {
       world.crash('n1', 'nothing')
       world.node('n1').origin = file(world, 4, names, groups)
       world.start('n1')
-      await world.run(150) // the file is proposed just after the leave, before any copy moves
+      await world.run(150) // the file is proposed just after the leave, before any replica moves
       expect.is(await leave(world, 'n2', 'n4'), undefined)
       await ends(world)
       expect.ok(
@@ -287,7 +287,7 @@ suite('a configuration file that has changed', ({ test }) => {
   )
 
   test(
-    'can be undone even if a member that had copies before the change is leaving',
+    'can be undone even if a member that had replicas before the change is leaving',
     async () => {
       const names = ['n1', 'n2', 'n3', 'n4']
       const world = new World({ seed: 'leaves and is placed again', tuning: { replaceAfterMs: 10_000 } })
@@ -338,7 +338,7 @@ suite('a configuration file that has changed', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  test('does not prevent the cancellation of a plan if the slave of a pair is lost, and the plan has made a copy for another master', async () => {
+  test('does not prevent the cancellation of a plan if the slave of a pair is lost, and the plan has made a replica for another master', async () => {
     const world = new World({
       seed: 'a pair without its slave',
       tuning: { replaceAfterMs: 3000, planStallMsMax: 5000 }

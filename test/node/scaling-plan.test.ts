@@ -159,7 +159,9 @@ suite('a plan that waits', ({ test }) => {
   })
 })
 
-/** A cluster with two members and two partitions that are to be merged. Each member has a copy of both partitions. */
+/**
+ * A cluster with two members and two partitions that are to be merged. Each member has a replica of both partitions.
+ */
 function mergingPair(): { readonly first: MemberId; readonly second: MemberId; readonly begun: ClusterMap } {
   const [first, second] = members(1, 2) as [MemberId, MemberId]
   const names = [1, 2].map(nodeName)

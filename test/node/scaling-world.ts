@@ -8,8 +8,8 @@ import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect } from '../harness.js'
 
 /**
- * Starts a cluster with one node for each letter of `names`: `a` founds it, and the others join. Waits until each
- * partition has `replicas` copies, or one on every node if there are fewer nodes.
+ * Starts a cluster with one node for each letter of `names`: `a` bootstraps it, and the others join. Waits until each
+ * partition is on `replicas` nodes, or on every node if there are fewer.
  */
 export async function grown(
   seed: string,
@@ -36,7 +36,7 @@ export async function isReady(world: World, name: string): Promise<void> {
   expect.ok(await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000), `${name} is admitted`)
 }
 
-/** Asks a node to scale to another number of partitions, or to cancel such a change, which is called a plan. */
+/** Tells a node to scale to another number of partitions, or to cancel such a change, which is called a plan. */
 export async function ask(world: World, at: string, what: number | 'cancel'): Promise<KvErrorDetail | undefined> {
   let answered = false
   let failure: KvErrorDetail | undefined
@@ -51,7 +51,7 @@ export async function ask(world: World, at: string, what: number | 'cancel'): Pr
   return failure
 }
 
-/** Asks a node for a report on the running plan or, if `partitions` is given, on a plan to scale to that number. */
+/** Queries a node for a report on the running plan or, if `partitions` is given, on a plan to scale to that number. */
 export async function planAt(world: World, at: string, partitions?: number): Promise<PlanReport> {
   let plan: PlanReport | undefined
   world.node(at).driver?.plan({ partitions, timeoutMs: 10_000 }, (answer) => {
@@ -90,7 +90,7 @@ export async function complete(world: World, at: string, count: number): Promise
   }
 }
 
-/** The members on which the map places copies. */
+/** The members on which the map places replicas. */
 export const placedOn = (world: World, at: string): string => {
   const { members, partitions } = mapOn(world, at)
   return members
@@ -100,8 +100,8 @@ export const placedOn = (world: World, at: string): string => {
 }
 
 /**
- * Crashes each of these nodes for 1 s after every 8 s of running. Ends 20 s after the map has placed all copies on `b`
- * alone.
+ * Crashes each of these nodes for 1 s after every 8 s of running. Ends 20 s after the map has placed all replicas on
+ * `b` alone.
  */
 export async function crashInTurn(world: World, names: string): Promise<void> {
   let isOver = false

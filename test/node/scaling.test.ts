@@ -81,7 +81,7 @@ suite('scaling', ({ test }) => {
   test('a plan can be shown before it is started, which changes nothing', async () => {
     const world = await grown('shown', 'abcd', 2)
     await filled(world, 20)
-    await world.run(20_000) // until d has its share of the copies
+    await world.run(20_000) // until d has its share of the replicas
     const before = mapOn(world, 'b')
     const { state, partitions, left, steps, bytes } = await planAt(world, 'b', 4)
     expect.equal([state, partitions, steps.total], ['proposed', { from: 2, to: 4, now: 2 }, left.length])
@@ -99,7 +99,7 @@ suite('scaling', ({ test }) => {
     expect.equal([none.state, none.stages], ['none', []])
   })
 
-  test('an impossible plan is refused with the reason, and changes nothing', async () => {
+  test('an impossible plan is rejected with the reason, and changes nothing', async () => {
     const world = await grown('refused', 'ab', 2)
     const refused = async (at: string, what: number | 'cancel', reason: RegExp): Promise<void> => {
       const failure = await ask(world, at, what)
@@ -124,7 +124,7 @@ suite('scaling', ({ test }) => {
   })
 
   test(
-    'a second plan is refused while one is running; the first one can be cancelled, and then all is as before',
+    'a second plan is rejected while one is running; the first one can be cancelled, and then all is as before',
     async () => {
       const world = await grown('cancelled', 'abcd', 2)
       await filled(world, 40)
@@ -145,7 +145,7 @@ suite('scaling', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  test('a plan that cannot be undone because machines were lost for good says which members it waits for', async () => {
+  test('a plan that cannot be undone because machines were permanently lost says which members it waits for', async () => {
     const world = await grown('lost beside a split', 'abcdef', 8, {
       tuning: { replaceAfterMs: 10_000, planStallMsMax: 20_000 }
     })
@@ -196,7 +196,7 @@ suite('the coordinator is killed when', ({ test }) => {
         expect.ok(world.nodes.has(coordinator), `${coordinator} coordinates`)
         world.node('b').driver?.scale(to, { timeoutMs: 10_000 }, (failure) => {
           expect.is(failure, undefined)
-        }) // without waiting for the answer: the plan may have ended by then
+        }) // without waiting for the response: the plan may have ended by then
         for (let steps = 0; !isReached(mapOn(world, coordinator)) && steps < 200_000; steps++) await world.run(0.2)
         expect.ok(isReached(mapOn(world, coordinator)), 'the stage is reached')
         world.crash(coordinator)

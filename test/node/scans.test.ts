@@ -86,7 +86,7 @@ const count = (world: World, at: string, database: number): Promise<CountAnswer>
     store.count(database, { timeoutMs: 20_000 }, answer)
   })
 
-/** The keys of all pages of a scan. Each page is asked of the next running node. */
+/** The keys of all pages of a scan. Each page is requested from the next running node. */
 async function pages(
   world: World,
   request: Partial<ScanRequest>,
@@ -199,7 +199,7 @@ suite('a scan', ({ test }) => {
     }
   })
 
-  test('gives values only on request, revisions and expiry always, and sees a write that was just answered', async () => {
+  test('gives values only on request, revisions and expiry always, and sees a write that was just acknowledged', async () => {
     const world = await filledWorld()
     const written = await transact(
       world,
@@ -218,7 +218,7 @@ suite('a scan', ({ test }) => {
     ])
   })
 
-  test('reads one range for a whole tag, and for a database above 0', async () => {
+  test('reads one range for a complete hash tag, and for a database above 0', async () => {
     const world = await filledWorld()
     const reads = watchReads(world)
     expect.is((await pages(world, { prefix: bytes('k00{tag}') })).flat().length, 80)
@@ -226,7 +226,7 @@ suite('a scan', ({ test }) => {
     expect.equal([reads.calls, reads.ranges], [2, 2])
   })
 
-  test('is refused with the field and its value if an argument or the cursor is bad', async () => {
+  test('is rejected with the field and its value if an argument or the cursor is bad', async () => {
     const [world, other] = [await filledWorld(), await grown('other cluster', 'a', 1)]
     await fill(other, ['k1', 'k2'])
     const [own = '', foreign = ''] = [await scan(world, 'a', { limit: 1 }), await scan(other, 'a', { limit: 1 })].map(
@@ -249,7 +249,7 @@ suite('a scan', ({ test }) => {
     expect.match(told(await clear(world, 'b', { database: 0.5 })), 'bad_request: db: 0.5 is not')
   })
 
-  test('has each lasting key once, while other keys come and go, masters fail, and partitions split, move and merge', async () => {
+  test('has each stable key once, while other keys come and go, masters fail, and partitions split, move and merge', async () => {
     const world = await grown('restless scans', 'abcd', 2)
     const keys = numbered('k', 80)
     await fill(world, keys)
@@ -341,7 +341,7 @@ suite('a scan', ({ test }) => {
     expect.equal(page?.kind === 'page' && page.keys.map(({ key }) => textOf(key)), keys.slice(0, 40))
   })
 
-  test('hides keys that have ended, passes over many in few reads, and ends a page early rather than fail', async () => {
+  test('hides keys that have expired, skips many in few reads, and ends a page early rather than fail', async () => {
     const world = await grown('ended keys', 'a', 1)
     await fill(world, ['a', 'z'], { database: 1 })
     await fill(world, numbered('k', 3000), { database: 1, expiry: { kind: 'after', ms: 1000 } })
@@ -349,7 +349,7 @@ suite('a scan', ({ test }) => {
     const read = disk.readRanges.bind(disk)
     let [readCount, delayUs] = [0, 0]
     disk.readRanges = (reads, done) => {
-      if (reads[0]?.from[4] === 2) return // the order by expiry is never read, so the keys stay on the disk
+      if (reads[0]?.from[4] === 2) return // the expiry index is never read, so the keys stay on the disk
       readCount++
       read(reads, (found) => {
         world.events.after(delayUs, () => {
@@ -498,7 +498,7 @@ suite('a scan', ({ test }) => {
     await check()
   })
 
-  test('that comes from memory keeps to the bytes that one turn may answer, also after waiting for other scans', async () => {
+  test('that comes from memory keeps to the bytes that one turn may return, also after waiting for other scans', async () => {
     const world = await grown('many listings', 'a', 1, {
       tuning: { valueCacheBytes: 1024 * 1024, turnReadBytesMax: 25_000 }
     })
@@ -570,7 +570,7 @@ suite('a scan', ({ test }) => {
     }
   })
 
-  test('leaves out a key that has ended while all nodes were down, from the first answer on', async () => {
+  test('leaves out a key that has expired while all nodes were down, from the first response on', async () => {
     const world = await grown('ended while down', 'abc', 1)
     await fill(world, ['lasting'], { expiry: { kind: 'after', ms: 3_600_000 } })
     await fill(world, ['brief'], { expiry: { kind: 'after', ms: 1000 } })
@@ -581,7 +581,7 @@ suite('a scan', ({ test }) => {
     expect.equal(await pages(world, {}), [['lasting']])
   })
 
-  test('is answered by another replica if a disk cannot be read', async () => {
+  test('is served by another replica if a disk cannot be read', async () => {
     const world = await grown('unreadable', 'abc', 1)
     await fill(world, ['k'])
     world.node('b').disk.failReads(new DiskError('read_failed', 'planted'))
@@ -671,7 +671,7 @@ suite('a clear', ({ test }) => {
     }
   })
 
-  test('goes on where a partition ends that is smaller than the map says', async () => {
+  test('continues where a partition ends that is smaller than the map says', async () => {
     const cleared: number[] = []
     const command = (
       _bucket: Bucket,
@@ -729,7 +729,7 @@ suite('a clear', ({ test }) => {
 })
 
 suite('a count', ({ test }) => {
-  test('goes on where a partition ends that is smaller than the map says', async () => {
+  test('continues where a partition ends that is smaller than the map says', async () => {
     const query = (
       _bucket: Bucket,
       { buckets }: CountQuery,

@@ -44,8 +44,8 @@ function text(answer: KvAnswer): string {
       : answer.kind
 }
 
-suite('a cluster of three whole nodes in virtual time', ({ test }) => {
-  test('is founded once, whichever node is asked, and the preferred master becomes master', async () => {
+suite('a cluster of three complete nodes in virtual time', ({ test }) => {
+  test('is bootstrapped once, whichever node is queried, and the preferred master becomes master', async () => {
     const world = await three('founding')
     const ids = new Set(THREE.map((name) => world.node(name).driver?.status().clusterId))
     expect.is(ids.size, 1)
@@ -65,7 +65,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.is(world.node('a').driver?.partitions()[0]?.keyCount, 2)
   })
 
-  test('if the master dies, another one answers within two election timeouts, with all acknowledged writes', async () => {
+  test('if the master dies, another one responds within two election timeouts, with all acknowledged writes', async () => {
     const world = await three('failover')
     for (let i = 0; i < 20; i++) expect.is((await world.set(THREE[i % 3] as string, `k${i}`, `v${i}`)).kind, 'set')
     world.crash('a')
@@ -107,7 +107,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     }
   })
 
-  test('a minority refuses writes and reads without effect; the majority continues; once the network is healed, all agree', async () => {
+  test('a minority rejects writes and reads without effect; the majority continues; once the network is healed, all agree', async () => {
     const world = await three('minority')
     await world.set('a', 'k', 'before')
     world.partition(['a'], ['b', 'c'])
@@ -125,7 +125,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     for (const name of THREE) expect.is(text(await world.get(name, 'k')), 'majority')
   })
 
-  test('a write that a cut-off master accepted is reported as unknown, never as "unchanged"; a later read shows the result', async () => {
+  test('a write that an isolated master accepted is reported as unknown, never as "unchanged"; a later read shows the result', async () => {
     const world = await three('unknown')
     world.partition(['a'], ['b', 'c'])
     const write = await world.set('a', 'k', 'perhaps', 300)
@@ -136,7 +136,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.is(text(await world.get('b', 'k')), 'missing', 'the majority continued without it')
   })
 
-  test('a write whose answer was lost is applied once, whichever master receives it again', async () => {
+  test('a write whose response was lost is applied once, whichever master receives it again', async () => {
     const world = await three('retry', 1)
     expect.is((await world.set('b', 'k', 'first')).kind, 'set')
     let answer: KvAnswer | undefined
@@ -149,8 +149,8 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
           answer = got
         }
       )
-    // The master logs the write and dies before it answers. The client's node b then sends the write to the next master
-    // with the same request number.
+    // The master logs the write and dies before it responds. The client's node b then sends the write to the next
+    // master with the same request number.
     await world.until(() => (world.node('a').driver?.partitions()[0]?.commitIndex ?? 0) > 2, 1000)
     world.crash('a')
     await world.until(() => answer !== undefined, 20_000)
@@ -220,7 +220,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     for (const key of acknowledged) expect.is(text(await world.get('b', key)), 'v', key)
   })
 
-  test('one node of three does not found a cluster alone, and says what it waits for', async () => {
+  test('one node of three does not bootstrap a cluster alone, and says what it waits for', async () => {
     const world = new World({ seed: 'alone' })
     for (const name of THREE) world.add(name, originOf(THREE, 1))
     world.start('a')
@@ -250,7 +250,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.ok(await world.until(() => isReady() === true, 20_000))
   })
 
-  test('a node without copies that reaches no master gives that as its reason for not being ready', async () => {
+  test('a node without replicas that reaches no master gives that as its reason for not being ready', async () => {
     const world = await three('no copies')
     for (const name of ['b', 'c']) world.wipe(name)
     world.start('c')
@@ -259,7 +259,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.match(reasons(), /masters: no partition has a master/)
   })
 
-  test('a wiped founder does not found a second cluster: it forwards requests, is not admitted, and has another identity', async () => {
+  test('a wiped bootstrap member does not bootstrap a second cluster: it forwards requests, is not admitted, and has another identity', async () => {
     const world = await three('wiped')
     await world.set('a', 'k', 'v')
     const id = world.node('b').driver?.status().clusterId
@@ -351,7 +351,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.is(text(await world.get('b', 'k')), '3')
   })
 
-  test('if disks are full, sets are refused with advice, but reads and deletes still work', async () => {
+  test('if disks are full, sets are rejected with advice, but reads and deletes still work', async () => {
     const world = await three('full', 1)
     await world.set('a', 'k', 'v')
     for (const name of ['a', 'b']) world.node(name).disk.availableBytes = 0
@@ -362,7 +362,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.equal(await world.delete('b', 'k'), { kind: 'delete', deleted: true, revision: 2 })
   })
 
-  test('a node of another cluster is refused with the reason, and neither cluster changes', async () => {
+  test('a node of another cluster is rejected with the reason, and neither cluster changes', async () => {
     const world = await three('foreign')
     world.add('x', { kind: 'lone', partitions: 2, replicas: 3 }, [world.node('a').address])
     world.start('x')
@@ -380,7 +380,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     )
   })
 
-  test('a node whose configuration differs does not take part in founding', async () => {
+  test('a node whose configuration differs does not take part in bootstrapping', async () => {
     const world = new World({ seed: 'differs' })
     world.add('a', originOf(THREE, 2))
     world.add('b', originOf(THREE, 2))
@@ -391,7 +391,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.match(world.node('c').driver?.readiness().checks[0]?.detail ?? '', /differ/)
   })
 
-  test('a joiner serves every key, and rejoins by itself after a restart even if the others have new addresses', async () => {
+  test('a joining node serves every key, and rejoins by itself after a restart even if the others have new addresses', async () => {
     const world = await three('joiner', 4)
     world.add('d', { kind: 'joiner' }, [world.node('b').address])
     world.start('d')
@@ -405,7 +405,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.is(text(await world.get('d', 'k3', { timeoutMs: 20_000 })), 'v3')
   })
 
-  test('a lone node founds a cluster of its own and answers at once after a restart', async () => {
+  test('a lone node bootstraps a cluster of its own and responds at once after a restart', async () => {
     const world = new World({ seed: 'lone' })
     world.add('solo', { kind: 'lone', partitions: 16, replicas: 3 })
     world.start('solo')

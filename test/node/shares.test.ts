@@ -21,7 +21,7 @@ type Call = (api: NodeApi, options: ReturnType<typeof optionsOf>, ended: Ended) 
 
 /**
  * Four greedy clients and then an administrator each make `count` calls in one turn.
- * @returns how many of each one's are not refused
+ * @returns the number of admitted calls for each client
  */
 async function admitted(world: World, count: number, call: Call): Promise<number[]> {
   const clients = ['first', 'second', 'third', 'fourth', 'admin'].map(optionsOf)
@@ -78,7 +78,7 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
     expect.equal(await admitted(world, 200, watch), [160, 10, 10, 0, 10])
   })
 
-  test("a partition's idempotency keys, whichever node is asked", async () => {
+  test("a partition's idempotency keys, whichever node gets the request", async () => {
     const world = await grown('idempotency', 'ab', 1, { replicas: 1 })
     await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.alloc(60_000) }])
     let count = 0
@@ -143,7 +143,7 @@ suite('a client with many scans', ({ test }) => {
     expect.is(new Set(answers.map(([, atUs]) => atUs)).size, 201, 'each in a turn of its own')
   })
 
-  test('has its small scans served, and the others given up in time, while a large one waits for a partition', async () => {
+  test('has its small scans served, and the others timed out promptly, while a large one waits for a partition', async () => {
     const world = await grown('blocked', 'abc', 1)
     world.crash('b')
     world.crash('c')
@@ -240,7 +240,7 @@ suite('a client with many scans', ({ test }) => {
   })
 })
 
-suite('a member whose clients ask for many reports', ({ test }) => {
+suite('a member whose clients request many reports', ({ test }) => {
   test('can still fetch the map', async () => {
     const { peer, driver } = (await grown('reports', 'a', 1)).node('a')
     const { calls } = driver!['parts']

@@ -44,7 +44,7 @@ class Stopping implements StoppingNode {
 }
 
 suite('a graceful stop', ({ test }) => {
-  test('hands over masterships, lets clients disconnect, answers requests, announces the stop to other members and flushes, each as soon as the previous step is done', () => {
+  test('transfers leadership, lets clients disconnect, completes requests, announces the stop to other members and flushes, each as soon as the previous step is done', () => {
     const node = new Stopping().pass(100)
     expect.equal(node.events, ['hand over at 0'])
     node.canHandOver = false
@@ -62,14 +62,14 @@ suite('a graceful stop', ({ test }) => {
     expect.equal(node.events.slice(2), ['announce stop at 250', 'over at 450'])
   })
 
-  test('ends in time even if no other node takes over, a request is never answered and the disk hangs', () => {
+  test('ends in time even if no other node takes over, a request never completes and the disk hangs', () => {
     const node = new Stopping()
     node.areClientsGone = true
     node.pass(10_000)
     expect.equal(node.events, ['hand over at 0', 'close at 2000', 'announce stop at 4000', 'over at 6100'])
   })
 
-  test('does not interrupt writes, even if its last clients keep the node running for seconds after it has handed over', async () => {
+  test('does not interrupt writes, even if its last clients keep the node running for seconds after it has transferred leadership', async () => {
     const world = new World({ seed: 'last clients' })
     for (const name of 'abc') world.add(name, namedOrigin([...'abc'], { partitions: 1, groups: [[...'abc']] }))
     for (const name of 'abc') world.start(name)

@@ -7,8 +7,8 @@ import { grown, mapOn } from './scaling-world.js'
 
 const PEER = peerOf(1)
 
-suite('a connected peer that does not answer', ({ test }) => {
-  test('is probed after 1 s, and disconnected if two checks in a row find no answer, but at most once in ten seconds', () => {
+suite('a connected peer that does not respond', ({ test }) => {
+  test('is probed after 1 s, and disconnected if two checks in a row find no response, but at most once in ten seconds', () => {
     const silences = new Silences()
     silences.sent(PEER, 0)
     silences.sent(PEER, 900)
@@ -32,7 +32,7 @@ suite('a connected peer that does not answer', ({ test }) => {
     ['it answers', 'heard'],
     ['it is connected again', 'disconnected']
   ] as const) {
-    test(`gets the full time for an answer again once ${what}`, () => {
+    test(`gets the full time for a response again once ${what}`, () => {
       const silences = new Silences()
       silences.sent(PEER, 0)
       expect.not(silences.countCheck(PEER, 1000))

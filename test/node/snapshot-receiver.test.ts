@@ -138,23 +138,23 @@ class Receiving {
 }
 
 suite('the receiver of a snapshot', ({ test }) => {
-  test('offers a free slot to the next waiting stream if the first one is refused', () => {
+  test('offers a free permit to the next waiting stream if the first one is rejected', () => {
     const receiving = new Receiving()
-    // Two more than there are slots.
+    // Two more streams than there are permits.
     for (let stream = 2; stream <= 10; stream++) receiving.receiver.opened(stream, peerOf(2))
     receiving.isAccepted = false
     receiving.receiver.closed(2, 'reset')
     expect.equal(receiving.closed, ['the sender is not a member here', 'the sender is not a member here'])
   })
 
-  test('refuses a member whose handshake was not accepted: it may run on a copied or an old disk', () => {
+  test('rejects a member whose handshake was not accepted: it may run on a copied or an old disk', () => {
     const receiving = new Receiving()
     receiving.isAccepted = false
     receiving.receiver.opened(2, peerOf(2))
     expect.equal(receiving.closed, ['the sender is not a member here'])
   })
 
-  test('refuses a snapshot whose records differ from its announcement, even if the difference shows only after the records are durable', () => {
+  test('rejects a snapshot whose records differ from its announcement, even if the difference shows only after the records are durable', () => {
     const receiving = new Receiving(() => {
       throw new DecodeError('it announced more keys than it carried')
     })
@@ -184,7 +184,7 @@ suite('the receiver of a snapshot', ({ test }) => {
     )
   })
 
-  test('immediately answers a sender that ends its stream before the last record', () => {
+  test('immediately responds to a sender that ends its stream before the last record', () => {
     const receiving = new Receiving()
     receiving.frame({ kind: 'records', records: [{ key: Buffer.of(1), value: Buffer.of(2) }] })
     receiving.receiver.closed(1, undefined)

@@ -15,7 +15,7 @@ class OpenDriver extends NodeDriver {
   }
 }
 
-/** Three joiners with one name. Only a and b run. */
+/** Three joining nodes with one name. Only a and b run. */
 function waiting(): { world: World; look: () => string[]; why: () => string } {
   const world = new World({ seed: 'sources' })
   for (const name of 'abc') world.add(name, { kind: 'joiner' }, [NODES_NAME]).Driver = OpenDriver
@@ -41,7 +41,7 @@ suite('a name among the addresses to join', ({ test }) => {
     expect.match(why(), `${NODES_NAME} resolves to 10.0.0.1:9080 (this node), 10.0.0.2:9080, 10.0.0.3:9080`)
   })
 
-  test('keeps its addresses while the name server fails, but does not count as answered', async () => {
+  test('keeps its addresses while the name server fails, but does not count as resolved', async () => {
     const { world, look, why } = waiting()
     await world.run(1000)
     world.network.names.disturb('failing')

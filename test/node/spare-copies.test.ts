@@ -5,7 +5,7 @@ import { ask, complete, crashInTurn, ends, filled, grown, isReady, placedOn } fr
 const tuning = { replaceAfterMs: 20_000 }
 const KEY_COUNT = 20
 
-suite('copies of members that were given up', ({ test }) => {
+suite('replicas of members that were replaced', ({ test }) => {
   test(
     'are still there when the last other member is lost, although two processes kept crashing',
     async () => {

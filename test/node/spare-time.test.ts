@@ -1,7 +1,10 @@
 import { SpareTime } from '../../src/node/replicas/spare-time.js'
 import { expect, suite } from '../harness.js'
 
-/** Works for ten seconds at `keysPerMs`, beside clients. @returns the share of the time, and the largest step */
+/**
+ * Simulates ten seconds of background work at `keysPerMs` under client load. @returns the work's share of the time, and
+ * its largest step
+ */
 function worked(requestsPerSecond: number, keysPerMs: number): { share: number; largest: number } {
   const spare = new SpareTime()
   let [nowMs, endsMs, workedMs, largest] = [0, 0, 0, 0]
@@ -19,7 +22,7 @@ function worked(requestsPerSecond: number, keysPerMs: number): { share: number; 
   return { share: Math.round(workedMs / 1000) / 10, largest }
 }
 
-suite('the time that clients leave', ({ test }) => {
+suite('the time for background work', ({ test }) => {
   test('is nearly all beside a few requests, and a third in small steps under load, on fast and slow machines', () => {
     for (const keysPerMs of [10, 100]) {
       expect.equal(worked(0, keysPerMs), { share: 1, largest: 2000 })

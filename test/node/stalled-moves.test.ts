@@ -8,14 +8,13 @@ import { expect, suite } from '../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 
 /**
- * A real coordinator (which decides where replicas should be), and simulated masters of large
- * partitions. A master carries out each decision at once, unless it requires a new copy on a member that is absent or
- * has a full disk.
+ * A real coordinator (which decides where replicas should be), and simulated masters of large partitions. A master
+ * executes each decision at once, unless it requires a new replica on a member that is absent or has a full disk.
  */
 class Cluster extends CoordinatorFixture {
   /** Partitions whose moves never make progress. */
   readonly stuck = new Set<number>()
-  /** Members whose new copies are still being filled. */
+  /** Members whose new replicas are still being filled. */
   readonly filling = new Set<number>()
   /** Members that vote, but wait for a snapshot. */
   readonly stateless = new Set<number>()
@@ -54,7 +53,7 @@ class Cluster extends CoordinatorFixture {
             : rolesOf(replicas)
         for (const member of [...roles.voters, ...roles.learners])
           if (this.full.has(member)) this.#reportedFull.add(member)
-        // Still reported after a move is undone: with too few members, the copy stays as a spare.
+        // Still reported after a move is undone: with too few members, the replica stays as a spare.
         const full = [...this.#reportedFull]
         const right = this.map.partitions[position + 1]
         const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last
@@ -79,7 +78,7 @@ class Cluster extends CoordinatorFixture {
 }
 
 /**
- * A cluster whose coordinator aims for three copies of each partition. `sets` lists the members that hold each
+ * A cluster whose coordinator aims for three replicas of each partition. `sets` lists the members that hold each
  * partition at the start.
  */
 function placed(memberCount: number, sets: ReadonlyArray<readonly number[]>): Cluster {
@@ -95,7 +94,7 @@ function placed(memberCount: number, sets: ReadonlyArray<readonly number[]>): Cl
 }
 
 suite('a move of a large partition that cannot be completed', ({ test }) => {
-  test('does not keep another partition from getting a missing copy on a disk that has free space', () => {
+  test('does not keep another partition from getting a missing replica on a disk that has free space', () => {
     const cluster = placed(4, [
       [1, 2, 3],
       [1, 3, 4]
@@ -118,7 +117,7 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     expect.equal(cluster.voters, ['123', '124'])
   })
 
-  test('is not begun if a member with free space can take the copy, even if such members are too few for all copies', () => {
+  test('is not begun if a member with free space can take the replica, even if such members are too few for all replicas', () => {
     const cluster = placed(5, [
       [1, 3, 4],
       [2, 3, 5],
@@ -169,7 +168,7 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     )
   })
 
-  test('is taken back when its plan is cancelled, if the configuration places the copies', () => {
+  test('is taken back when its plan is cancelled, if the configuration places the replicas', () => {
     const cluster = new Cluster(2, 1, { placed: true })
     cluster.run(1000)
     cluster.full.add(2)
@@ -184,7 +183,7 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
   })
 })
 
-/** Three members, of which the third has a full disk and no copy yet. */
+/** Three members, of which the third has a full disk and no replica yet. */
 function withFullNewcomer(partitionCount: number): Cluster {
   const cluster = placed(
     3,
@@ -203,7 +202,7 @@ const scale = (partitionCount: number): MapCommand => ({
   sizeBytes: 0
 })
 
-suite('a plan is cancelled although a new copy never fits on its disk', ({ test }) => {
+suite('a plan is cancelled although a new replica never fits on its disk', ({ test }) => {
   const isCancelled = (cluster: Cluster, partitionCount: number): void => {
     const { epoch } = cluster.map
     cluster.apply({ kind: 'cancel', epoch: undefined, reason: '' })
@@ -312,7 +311,7 @@ suite('a partition that has to split again because its plan is cancelled', ({ te
   })
 })
 
-suite('a member whose copies could only move to a full disk', ({ test }) => {
+suite('a member whose replicas could only move to a full disk', ({ test }) => {
   test('may not leave, and has to stay if it is leaving already', () => {
     const cluster = placed(4, [[1, 2, 3]])
     const { problems } = cluster.coordinator

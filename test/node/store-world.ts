@@ -3,7 +3,7 @@ import type { World } from '../../sim/world/world.js'
 import type { StoreApi, StoreOptions, TransactionAnswer } from '../../src/ports/index.js'
 import { expect } from '../harness.js'
 
-/** Calls the store at a node, and runs the world until the answer is there. */
+/** Calls the store at a node, and runs the world until the result arrives. */
 export async function called<Answer>(
   world: World,
   at: string,
@@ -38,7 +38,7 @@ export function transact(
   })
 }
 
-/** A key's value as text, or `missing`, or else the whole answer. */
+/** A key's value as text, or `missing`, or else the whole result. */
 export async function valueAt(world: World, at: string, key: string, given: Given = {}): Promise<string> {
   const answer = await transact(world, at, [{ op: 'get', key: Buffer.from(key) }], given)
   const result = answer.kind === 'committed' ? answer.results?.[0] : undefined

@@ -23,13 +23,10 @@ import { expect, suite } from '../harness.js'
 import { joinedAfterLoss, recover } from './recovery-life.js'
 import { grown, mapOn } from './scaling-world.js'
 
-/** Asks for a node's member list. */
+/** A digest that requests a node's member list. */
 const DIGEST: MembershipMessage = { kind: 'digest', reply: true, listed: [], remembered: [] }
 
-/**
- * Starts a one-node cluster, and connects a stranger (a peer from outside the cluster), which reads the node's
- * handshake.
- */
+/** Starts a one-node cluster, and connects a non-member, which reads the node's handshake. */
 async function visited(seed: string): Promise<{ readonly world: World; readonly stranger: Stranger }> {
   const world = new World({ seed })
   world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
@@ -62,7 +59,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     await expectUnharmed(world)
   })
 
-  test('cannot refuse the node in the name of the cluster', async () => {
+  test('cannot reject the node in the name of the cluster', async () => {
     const { world, stranger } = await visited('refusal')
     stranger.greet()
     stranger.say({
@@ -130,7 +127,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     await expectUnharmed(world)
   })
 
-  test('cannot give the node another map, either whole or as changes', async () => {
+  test('cannot give the node another map, either in full or as changes', async () => {
     const { world, stranger } = await visited('map')
     stranger.greet()
     await world.run(1000)
@@ -191,7 +188,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     }
   })
 
-  test('gets only a few large answers, however many requests it puts into one frame', async () => {
+  test('gets only a few large responses, however many requests it puts into one frame', async () => {
     const { world, stranger } = await visited('many requests')
     const requests: ClusterMessage[] = [
       { kind: 'map-request', epoch: undefined, changesOnly: false },
@@ -246,7 +243,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
   })
 })
 
-suite("a member's refusal of a disk", ({ test }) => {
+suite("a member's rejection of a disk", ({ test }) => {
   test(
     "is repeated each time a copy of a lost member's disk connects, also by a node that knows the member only from the map",
     async () => {

@@ -49,7 +49,8 @@ async function declareGone(world: World, name: string, through = 'a'): Promise<K
 }
 
 /**
- * Waits until a machine that began with an empty disk is ready and has `copies` copies, and until no member is leaving.
+ * Waits until a machine that began with an empty disk is ready and has `copies` replicas, and until no member is
+ * leaving.
  */
 async function isReplaced(world: World, name: string, copies: number, limitMs: number): Promise<void> {
   const isWhole = (): boolean =>
@@ -69,7 +70,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
     for (const victim of ['c', 'a']) {
       const through = victim === 'a' ? 'b' : 'a'
       test(
-        `joins if ${victim} was declared lost before the replacement starts, and copies are placed by ${placement}`,
+        `joins if ${victim} was declared lost before the replacement starts, and replicas are placed by ${placement}`,
         async () => {
           const world = await founded(`before ${placement} ${victim}`, 'abc', placement)
           world.wipe(victim)
@@ -83,7 +84,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       )
 
       test(
-        `joins if ${victim} is declared lost only after the replacement has started, and copies are placed by ${placement}`,
+        `joins if ${victim} is declared lost only after the replacement has started, and replicas are placed by ${placement}`,
         async () => {
           const world = await founded(`after ${placement} ${victim}`, 'abc', placement)
           world.wipe(victim)
@@ -100,7 +101,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       )
 
       test(
-        `joins if ${victim} is never declared lost, once its copies have been replaced, and copies are placed by ${placement}`,
+        `joins if ${victim} is never declared lost, once its replicas have been replaced, and replicas are placed by ${placement}`,
         async () => {
           const world = await founded(`never ${placement} ${victim}`, 'abc', placement)
           world.wipe(victim)
@@ -121,7 +122,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       ['c', 'abd', false]
     ] as const) {
       test(
-        `has a new name in the file, ${victim} is declared lost ${isDeclaredFirst ? 'before' : 'after'} its start, and copies are placed by ${placement}`,
+        `has a new name in the file, ${victim} is declared lost ${isDeclaredFirst ? 'before' : 'after'} its start, and replicas are placed by ${placement}`,
         async () => {
           const world = await founded(`new name ${placement} ${victim} ${isDeclaredFirst}`, 'abc', placement)
           const changed = fileOf(names, placement, placement === 'the file' ? 'two' : 'one')
@@ -155,7 +156,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
   }
 
   test(
-    'can itself be asked to declare the old machine lost while it waits for its name, as its own advice says',
+    'can itself be told to declare the old machine lost while it waits for its name, as its own advice says',
     async () => {
       const world = await founded('through itself', 'abc', 'the file')
       world.wipe('c')
@@ -209,7 +210,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
   )
 
   test(
-    'can have a new name in the file; if the file places the copies, the node names the step that moves them, and this step works',
+    'can have a new name in the file; if the file places the replicas, the node names the step that moves them, and this step works',
     async () => {
       const world = await founded('renamed', 'abc', 'the file')
       world.crash('c')
@@ -246,7 +247,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
   )
 
   test(
-    'is refused while the old machine is running, and then removes no member if it is asked to leave',
+    'is rejected while the old machine is running, and then removes no member if it is told to leave',
     async () => {
       const world = await founded('twice', 'abc', 'the coordinator')
       world.add('x', { kind: 'joiner' }, [world.node('a').address])
@@ -270,7 +271,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
 suite('a member that was declared lost', ({ test }) => {
   for (const placement of ['the coordinator', 'the file'] as const) {
     test(
-      `is removed as soon as its death is certain, if it was declared lost just after it died, and copies are placed by ${placement}`,
+      `is removed as soon as its death is certain, if it was declared lost just after it died, and replicas are placed by ${placement}`,
       async () => {
         const world = await founded(`at once ${placement}`, 'abc', placement)
         world.crash('c')
@@ -283,7 +284,7 @@ suite('a member that was declared lost', ({ test }) => {
   }
 
   test(
-    'is not removed while too few members are left to decide, and the answer names the nodes to start again',
+    'is not removed while too few members are left to decide, and the response names the nodes to start again',
     async () => {
       const world = await founded('too few', 'abc', 'the coordinator')
       world.crash('b')

@@ -11,7 +11,7 @@ import { expect, suite } from '../harness.js'
 import { filled, isReady } from './scaling-world.js'
 
 /**
- * How long a survey (a node's round of questions to the other members) may take, in ms. The margin is for timers, which
+ * How long a survey (a node's round of requests to the other members) may take, in ms. The margin is for timers, which
  * are rounded up to 10 ms.
  */
 const ANSWER_MS_MAX = SURVEY_MS_MAX + 20
@@ -104,7 +104,7 @@ function makeOld(world: World, name: string): void {
 }
 
 suite('a survey of the partitions', ({ test }) => {
-  test('finds all masters and their keys through any node, also one without replicas, and does not wait if all answer', async () => {
+  test('finds all masters and their keys through any node, also one without replicas, and does not wait if all respond', async () => {
     const world = await cluster('any node')
     await filled(world, 20)
     for (const { name } of world.running())
@@ -146,7 +146,7 @@ suite('a survey of the partitions', ({ test }) => {
     expect.match(mastersIn(await partitionsAt(world, 'j1')).join(), /^([bc] confirmed,d confirmed,?){2}$/)
   })
 
-  test('keeps the claim with the highest term, and within a term that of the master itself, in any order of the answers', () => {
+  test('keeps the claim with the highest term, and within a term that of the master itself, in any order of the responses', () => {
     const confirmedIn = (term: number): MasterClaim => ({
       master: toMemberId(term),
       term: toTerm(term),
@@ -188,7 +188,7 @@ suite('a survey of the partitions', ({ test }) => {
     ])
   })
 
-  test('says that there is no master if all replicas answer and none is the master', async () => {
+  test('says that there is no master if all replicas respond and none is the master', async () => {
     const world = await cluster('none')
     world.partition(['a'], ['b'], ['c'])
     expect.ok(await world.until(() => mastersOf(world).join() === ',d,,d', 30_000))
@@ -207,7 +207,7 @@ suite('a survey of the partitions', ({ test }) => {
 })
 
 suite('a survey of the members', ({ test }) => {
-  test('tells the version, the readiness and the free space on the disk of each member', async () => {
+  test('reports the version, the readiness and the free space on the disk of each member', async () => {
     const world = await cluster('members')
     world.node('e').disk.isFull = true
     world.node('f').driver?.drain()
@@ -249,7 +249,7 @@ suite('a survey of the members', ({ test }) => {
 })
 
 suite('surveys', ({ test }) => {
-  test('send nothing unless a client asks', async () => {
+  test('send nothing unless a client requests one', async () => {
     const world = await cluster('idle')
     let count = 0
     world.network.onSent = (_from, _to, channel, payload) => {

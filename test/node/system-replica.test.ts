@@ -111,7 +111,7 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
 }
 
 suite('the replica of the system partition at its start', ({ test }) => {
-  test('writes the founding map at once: a newer map in the cache must not take its place', () => {
+  test('writes the initial map at once: a newer map in the cache must not take its place', () => {
     const { serves, at } = start(FOUNDING, undefined)
     expect.is(serves, true)
     const record = at(systemMapKey())

@@ -13,7 +13,7 @@ import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { grown, isReady, mapOn } from './scaling-world.js'
 
-/** More seeds: `TOKEN_SEEDS=1000 node dist/test/run.js node/tokens`. */
+/** More seeds: `TOKEN_SEEDS=1000 node dist/test/run.js node/cluster/tokens`. */
 const SEED_COUNT = Number(process.env['TOKEN_SEEDS'] ?? 4)
 
 const tokenOf = (name: string, number = 1): MapToken => ({
@@ -43,7 +43,7 @@ async function change(world: World, at: string, what: TokenChange): Promise<stri
 }
 
 suite('tokens in the cluster map', ({ test }) => {
-  test('reach every node within 2 s, the asked node before it answers, and nodes that restart or join', async () => {
+  test('reach every node within 2 s, the receiving node before it responds, and nodes that restart or join', async () => {
     const world = await grown('tokens', 'abcdefg', 2)
     expect.equal(
       [await change(world, 'g', { kind: 'add', token: tokenOf('web') }), namesAt(world, 'g')],
@@ -65,7 +65,7 @@ suite('tokens in the cluster map', ({ test }) => {
     expect.is(await change(world, 'a', { kind: 'revoke', name: 'web' }), 'token_unknown')
   })
 
-  test('a late copy of a command neither brings a revoked token back, nor revokes its successor', async () => {
+  test('a late duplicate of a command neither brings a revoked token back, nor revokes its successor', async () => {
     let map = mapOn(await grown('late', 'a', 1), 'a')
     const apply = (command: MapCommand): string =>
       (map = applyMapCommand(map, command).map).tokens?.map(({ hash }) => hash.at(-1)).join() ?? ''
@@ -75,7 +75,7 @@ suite('tokens in the cluster map', ({ test }) => {
     expect.equal([apply({ kind: 'add-token', token: tokenOf('web', 2), epoch: map.epoch }), apply(revoke)], ['2', '2'])
   })
 
-  test('the most and largest tokens take a third of a frame, and one more is refused', async () => {
+  test('the most and largest tokens take a third of a frame, and one more is rejected', async () => {
     let map: ClusterMap = mapOn(await grown('full', 'a', 1), 'a')
     const rights = {
       write: Array.from({ length: 32 }, () => 'x'.repeat(32)),
@@ -96,7 +96,7 @@ suite('tokens in the cluster map', ({ test }) => {
   })
 
   for (let seed = 1; seed <= SEED_COUNT; seed++) {
-    test(`under crashes and cuts, what was acknowledged holds on every node in the end, and what was refused does not (seed ${seed})`, () =>
+    test(`under crashes and cuts, what was acknowledged holds on every node in the end, and what was rejected does not (seed ${seed})`, () =>
       underFaults(`tokens ${seed}`))
   }
 })

@@ -42,7 +42,7 @@ const recordCounts = (world: World): number[] =>
     .map(({ disk }) => disk.entries(dataRange(ALL_BUCKETS)).length + disk.entries(dataRange(ALL_BUCKETS, true)).length)
 
 suite('transactions in a cluster', ({ test }) => {
-  test('are answered alike through the master, a slave and a node without a copy, and those that only read are not logged', async () => {
+  test('give the same results through the master, a slave and a node without a replica, and those that only read are not logged', async () => {
     const world = await grown('transactions', 'abcd', 1)
     for (const at of 'abcd')
       expect.is((await transact(world, at, [add('n'), set(`seen by ${at}`, 'x')], { database: 7 })).kind, 'committed')
@@ -108,7 +108,7 @@ suite('transactions in a cluster', ({ test }) => {
     expect.is(await valueAt(world, 'a', 'n'), '1')
   })
 
-  test('with an idempotency key can delete on a full disk, and get their first answer there', async () => {
+  test('with an idempotency key can delete on a full disk, and get their first result there', async () => {
     const world = await grown('full', 'a', 1)
     const run = (name: string, operation: Operation): ReturnType<typeof transact> =>
       transact(world, 'a', [operation], { idempotencyKey: bytes(name) })
@@ -160,7 +160,7 @@ suite('expiry in a cluster', ({ test }) => {
     }
   })
 
-  test('ended keys leave the disks, also those that a new master has to find, and then nothing more is logged', async () => {
+  test('expired keys leave the disks, also those that a new master has to find, and then nothing more is logged', async () => {
     const world = await grown('reaped', 'abc', 2)
     for (let round = 0; round < 12; round++)
       await transact(
@@ -180,7 +180,7 @@ suite('expiry in a cluster', ({ test }) => {
     expect.is(commitIndexes(world), before)
   })
 
-  test('a key leaves the disk in time although keys of its bucket that end later were written before and after it', async () => {
+  test('a key leaves the disk in time although keys of its bucket that expire later were written before and after it', async () => {
     const world = await grown('overtaken', 'a', 1)
     for (const [key, ttlMs] of [
       ['before', 3_600_000],
@@ -193,7 +193,7 @@ suite('expiry in a cluster', ({ test }) => {
     expect.ok(await world.until(() => keyCounts(world).join() === '2', 4000))
   })
 
-  test('many ended keys leave the disk as quickly as clients write more of them', async () => {
+  test('many expired keys leave the disk as quickly as clients write more of them', async () => {
     const world = await grown('paced', 'a', 1)
     let count = 0
     const write = (): unknown =>
@@ -208,7 +208,7 @@ suite('expiry in a cluster', ({ test }) => {
     expect.ok(left <= 16_000, `${left} of ${count} keys are left`)
   })
 
-  test('cleared keys leave the disk of a partition in which no key ends', async () => {
+  test('cleared keys leave the disk of a partition in which no key expires', async () => {
     const world = await grown('only cleared', 'a', 1)
     await transact(world, 'a', [set('k', 'x')], { database: 1 })
     await called(world, 'a', (store, answer) => {
@@ -229,7 +229,7 @@ suite('expiry in a cluster', ({ test }) => {
     expect.is(await valueAt(world, 'a', 'lock'), 'mine')
   })
 
-  test('a write does not see a key that has ended during a failover, although the new master had not applied that key yet', async () => {
+  test('a write does not see a key that has expired during a failover, although the new master had not applied that key yet', async () => {
     const world = await grown('inherited', 'abc', 1)
     expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
     const master = masterOf(world)
@@ -249,7 +249,7 @@ suite('expiry in a cluster', ({ test }) => {
     expect.equal(answer.kind === 'committed' && answer.results, [{ kind: 'missing' }])
   })
 
-  test('a write does not see a key that has ended long ago while the master does not know the time, and other keys are written meanwhile', async () => {
+  test('a write does not see a key that has expired long ago while the master does not know the time, and other keys are written meanwhile', async () => {
     const world = await grown('no time', 'abc', 1)
     await transact(world, 'a', [set('lock', 'mine', 10_000)])
     await world.run(1000)
@@ -266,7 +266,7 @@ suite('expiry in a cluster', ({ test }) => {
     expect.equal(answer.kind === 'committed' && answer.results, [{ kind: 'missing' }])
   })
 
-  test('cleared keys leave the disk although other keys end all the time', async () => {
+  test('cleared keys leave the disk although other keys expire all the time', async () => {
     const world = await grown('starved', 'a', 1)
     for (let round = 0; round < 3; round++)
       await transact(
@@ -302,7 +302,7 @@ suite('expiry while the log is an hour ahead of the clocks', ({ test }) => {
     return world
   }
 
-  test('no key ends early at a node whose half-speed clock has begun before that of the master', async () => {
+  test('no key expires early at a node whose half-speed clock has begun before that of the master', async () => {
     const world = await ahead('early')
     const master = masterOf(world)
     const others = ['a', 'b', 'c'].filter((name) => name !== master)
@@ -334,7 +334,7 @@ suite('expiry while the log is an hour ahead of the clocks', ({ test }) => {
     expect.is(clock.isSlow, false)
   })
 
-  test('a key ends although each master is replaced before its time is over', async () => {
+  test('a key expires although each master is replaced before its time is over', async () => {
     const world = await ahead('late')
     await transact(world, 'a', [set('lock', 'mine', 15_000)])
     for (let step = 0; step < 4; step++) {

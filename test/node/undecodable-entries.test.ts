@@ -66,7 +66,7 @@ suite('a replica that cannot decode an entry', ({ test }) => {
     })
   }
 
-  test('keeps its keys through a recovery, which is carried out after a restart that can decode the entry', async () => {
+  test('keeps its keys through a recovery, which is executed after a restart that can decode the entry', async () => {
     const world = await three('recovered')
     const master = ['a', 'b', 'c'].find((name) => replicaOn(world, name).isMaster) ?? ''
     const lost = ['a', 'b', 'c'].filter((name) => name !== master)

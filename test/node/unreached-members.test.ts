@@ -27,7 +27,10 @@ async function cluster(
   return { world, warnings }
 }
 
-/** Who cannot reach whom, according to the answers that node `at` collects from the members. */
+/**
+ * The pairs of members that cannot reach each other, according to the responses that node `at` collects from the
+ * members.
+ */
 async function pairsAt(world: World, at: string): Promise<string> {
   const answers: Array<readonly SurveyedMember[]> = []
   world.node(at).driver?.surveyMembers((members) => {

@@ -28,7 +28,7 @@ class Halved {
   /** How often the gateway has looked for a replica. */
   lookups = 0
   isFound = false
-  /** The reason of the last refusal. */
+  /** The reason of the last rejection. */
   reason = ''
   readonly #gateway: Gateway
 
@@ -56,7 +56,7 @@ class Halved {
     )
   }
 
-  /** Sends requests for one of the partitions. @returns how many of them were refused at once */
+  /** Sends requests for one of the partitions. @returns how many of them were rejected at once */
   get(isLost: boolean, count: number): number {
     let refused = 0
     for (let at = 0; at < count; at++)
@@ -73,7 +73,7 @@ class Halved {
     return refused
   }
 
-  /** Writes a value of 1 MiB to one of the partitions. @returns whether the write was refused at once */
+  /** Writes a value of 1 MiB to one of the partitions. @returns whether the write was rejected at once */
   set(isLost: boolean): boolean {
     let isRefused = false
     this.#gateway.write(

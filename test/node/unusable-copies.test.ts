@@ -18,9 +18,9 @@ const placedOn = (world: World, partition: number): string => {
     .join('')
 }
 
-suite('a node that runs, but cannot use its copy', ({ test }) => {
+suite('a node that runs, but cannot use its replica', ({ test }) => {
   test(
-    'loses the copy to another node if its disk cannot be read for long',
+    'loses the replica to another node if its disk cannot be read for long',
     async () => {
       const world = await grown('unreadable', 'abcd', 1, { tuning: { replaceAfterMs: 15_000 } })
       await filled(world, KEY_COUNT)
@@ -84,7 +84,7 @@ suite('a node that runs, but cannot use its copy', ({ test }) => {
     world.running().filter(({ driver }) => driver?.readiness().checks.some(({ name }) => name === 'history')).length
 
   test(
-    'gets no further copies of that partition, so that plans end, and keeps data that no other member has',
+    'gets no further replicas of that partition, so that plans end, and keeps data that no other member has',
     async () => {
       const world = await restored('abcd')
       const keptCount = keptCopies(world)
@@ -98,7 +98,7 @@ suite('a node that runs, but cannot use its copy', ({ test }) => {
   )
 
   test(
-    'takes no copy from a member that wants to leave; if no other member can take the copy either, the leave is refused',
+    'takes no replica from a member that wants to leave; if no other member can take the replica either, the leave is rejected',
     async () => {
       const world = await restored('abcd')
       const { members, partitions } = mapOn(world, 'a')

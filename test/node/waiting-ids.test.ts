@@ -13,7 +13,7 @@ suite('the ids of waiting requests', ({ test }) => {
     expect.equal([waiting.count, waiting.absent(ONE, [1, 2, 3, 4])], [2, [2, 3, 4]])
   })
 
-  test('take no more slots than have waited at once', () => {
+  test('use no more entries than the peak number of pending requests', () => {
     const waiting = new WaitingIds()
     for (let id = 0; id < 10; id++) waiting.remove(waiting.add(ONE, id))
     expect.is(waiting.add(ONE, 10), 0)

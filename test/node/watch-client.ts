@@ -50,7 +50,7 @@ export class WatchClient {
   readonly problems: string[] = []
   position: string | undefined
   ended: KvErrorDetail | undefined
-  /** How many more events the client takes before it asks for a pause. */
+  /** How many more events the client takes before it requests a pause. */
   capacity = Infinity
   at = ''
   readonly #world: World
@@ -75,7 +75,7 @@ export class WatchClient {
     )
   }
 
-  /** Continues at a node, without waiting for it. */
+  /** Resumes the watch at a node, without waiting for an event. */
   connect(at: string): void {
     this.close()
     const node = this.#world.node(at)
@@ -88,7 +88,7 @@ export class WatchClient {
     )
   }
 
-  /** Continues at a node, and waits for the first event. */
+  /** Resumes the watch at a node, and waits for the first event. */
   async open(at: string): Promise<this> {
     const count = this.events.length
     this.connect(at)

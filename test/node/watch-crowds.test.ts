@@ -13,8 +13,8 @@ import { oneKey, prefix, setOf, transact, WatchClient } from './watch-client.js'
 const MIB = 1024 * 1024
 
 /**
- * Database 1 has a change that no history has, and a replica is down. So a watch from revision 0 waits five seconds for
- * its reset.
+ * Database 1 has a change that is in no replica's change history, and a replica is down. So a watch from revision 0
+ * waits five seconds for its reset.
  */
 async function withLostHistory(seed: string): Promise<World> {
   const world = await grown(seed, 'abc', 1)
@@ -24,7 +24,7 @@ async function withLostHistory(seed: string): Promise<World> {
   return world
 }
 
-suite("watches that get in each other's way", ({ test }) => {
+suite('contention between watches', ({ test }) => {
   test('a watch that looks for lost history does not hold up the marks of others', async () => {
     const world = await withLostHistory('crowd-marks')
     const live = await new WatchClient(world, [prefix('', 1)]).open('a')
@@ -46,7 +46,7 @@ suite("watches that get in each other's way", ({ test }) => {
     await away.until(() => lost.every((client) => client.count('current') === 1), 'all resets')
   })
 
-  test('readers of a large state are not cut off for pausing between its pages', async () => {
+  test('readers of a large state are not disconnected for pausing between its pages', async () => {
     const world = await grown('crowd-pages', 'a', 1)
     for (let i = 0; i < 8; i++) await transact(world, 'a', 1, [setOf(`${i}`, 'x'.repeat(MIB))])
     const clients = Array.from({ length: 17 }, () => new WatchClient(world, [prefix('', 1)], { since: 'start' }))
@@ -63,7 +63,7 @@ suite("watches that get in each other's way", ({ test }) => {
     await clients[0]?.gets(8)
   })
 
-  test('readers that catch up are not cut off for pausing within a span, and miss nothing', async () => {
+  test('readers that catch up are not disconnected for pausing within a span, and miss nothing', async () => {
     const world = await grown('crowd-spans', 'a', 1)
     const { position: since } = await new WatchClient(world, [prefix('other', 1)]).open('a')
     await transact(world, 'a', 1, [setOf('small', '1')])
@@ -90,7 +90,7 @@ suite("watches that get in each other's way", ({ test }) => {
     )
   })
 
-  test('a live reader is not cut off because one large event waits for it', async () => {
+  test('a live reader is not disconnected because one large event waits for it', async () => {
     const world = await grown('crowd-event', 'a', 1)
     const large = [0, 1, 2].map((i) => setOf(`${i}`, 'x'.repeat(MIB)))
     await transact(world, 'a', 1, large)
@@ -104,7 +104,7 @@ suite("watches that get in each other's way", ({ test }) => {
     await client.gets(3)
   })
 
-  test('with little memory, slow readers are cut off sooner, and fewer watches are accepted', async () => {
+  test('with little memory, slow readers are disconnected sooner, and fewer watches are accepted', async () => {
     const { watchQueuesBytesMax, watchesBytesMax } = nodeTuningOf(
       mapTuning((row) => row.default),
       memoryBudgetsOf(MEMORY_BYTES_MIN)
@@ -133,7 +133,7 @@ suite("watches that get in each other's way", ({ test }) => {
     expect.equal(firsts, ['begun', 'begun', 'begun', 'overloaded', 'overloaded'])
   })
 
-  test('many pulls of large changes are not all answered in one turn', async () => {
+  test('many pulls of large changes are not all served in one turn', async () => {
     const world = await grown('crowd-pulls', 'a', 1)
     const [bucket, after, revision] = [toBucket(0), toRevision(0), toRevision(1)]
     const change = {
@@ -170,7 +170,7 @@ suite("watches that get in each other's way", ({ test }) => {
   })
 })
 
-suite("scans that get in each other's way", ({ test }) => {
+suite('contention between scans', ({ test }) => {
   test('a fast scan does not displace the numeric cursor of a slow one', () => {
     const places = new NumberedPlaces(
       fakeContext({ cluster: {}, boot: { generation: toGeneration(1) } }),

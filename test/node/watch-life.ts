@@ -1,6 +1,6 @@
 /**
- * Watchers during random writes, crashes, cuts and scaling. `node dist/test/node/watch-life.js FIRST COUNT` plays more
- * seeds than the test does.
+ * Tests watchers during random writes, crashes, cuts and scaling. `node dist/test/node/watch-life.js FIRST COUNT` runs
+ * more seeds than the test does.
  */
 import { pathToFileURL } from 'node:url'
 import { Prng } from '../../src/base/index.js'
@@ -17,7 +17,7 @@ const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.
 interface Watcher {
   readonly client: WatchClient
   readonly keys: readonly string[]
-  /** Whether it has to get every change, as long as it is not reset. */
+  /** Whether the watcher must receive every change, unless it is reset. */
   readonly wantsAll: boolean
 }
 
@@ -50,7 +50,7 @@ function stir(world: World, { client }: Watcher, random: Prng): void {
   }
 }
 
-/** @returns what was drawn, how many changes the watchers got, and how often they were reset */
+/** @returns the randomly chosen parameters, how many changes the watchers got, and how often they were reset */
 export async function watchLife(
   seed: number,
   steps = 600

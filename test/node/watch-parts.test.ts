@@ -154,7 +154,9 @@ suite('a reader that wants only the latest changes', ({ test }) => {
     position: undefined
   })
 
-  /** What is left of events that have waited: the revisions of changes, and the kinds of other events. */
+  /**
+   * The events that remain after queued events are coalesced: the revisions of changes, and the kinds of other events.
+   */
   function latestOf(...events: WatchEvent[]): string {
     const got: Array<number | string> = []
     const queue = new ReaderQueue(
@@ -180,7 +182,7 @@ suite('a reader that wants only the latest changes', ({ test }) => {
     expect.is(latestOf(changed(1, 'cleared', ''), changed(2, 'cleared', '')), '1 2')
   })
 
-  test('has the whole state at current', () => {
+  test('has the complete state at the "current" event', () => {
     expect.is(
       latestOf(changed(1, 'set', 'a'), { kind: 'current', position: '1' }, changed(2, 'set', 'a')),
       '1 current 2'
@@ -188,7 +190,7 @@ suite('a reader that wants only the latest changes', ({ test }) => {
   })
 })
 
-suite('the heads of a watch', ({ test }) => {
+suite('the head revisions of a watch', ({ test }) => {
   test('buckets that were one partition at one of the reads get one revision, so that no later clear concerns only some of them', async () => {
     const map = mapOn(await grown('heads', 'a', 2), 'a')
     for (const [whole, half] of [
@@ -217,9 +219,9 @@ const [LOW = '', OTHER_LOW = ''] = LETTERS.filter((key) => bucketOf(Buffer.from(
 const HIGH = LETTERS.find((key) => bucketOf(Buffer.from(key)) >= 512) ?? ''
 
 /**
- * The halves have the heads `lowHead` and 1. They then merge, and their log changes `other`, `LOW` and `other` again,
- * with the revisions 2 to 4. A watch of `LOW` has got revision 3 by the time that a new watch of both keys hears the
- * heads. @returns the revisions that the new one gets
+ * Two halves of a partition have the head revisions `lowHead` and 1. They then merge, and their log changes `other`,
+ * `LOW` and `other` again, with the revisions 2 to 4. A watch of `LOW` has got revision 3 by the time that a new watch
+ * of both keys receives the head revisions. @returns the revisions that the new watch gets
  */
 async function revisionsOfNewWatch(other: string, lowHead: number): Promise<number[]> {
   const map = mapOn(await grown('uneven-feed', 'a', 2), 'a')
@@ -335,7 +337,7 @@ suite('the live feed', ({ test }) => {
 })
 
 suite('a watch after a reset', ({ test }) => {
-  test('is not told current before it has a key that the state left out for being newer', async () => {
+  test('gets no "current" event before it has a key that the state left out for being newer', async () => {
     const map = mapOn(await grown('late-current', 'a', 1), 'a')
     const key = Buffer.from('a')
     const [range, revision] = [rangeOf(0, 1023), toRevision(1)]

@@ -124,7 +124,7 @@ suite('watches: what a reader gets', ({ test }) => {
     ])
   })
 
-  test('bad requests are refused, naming the field and the value', async () => {
+  test('bad requests are rejected, naming the field and the value', async () => {
     const [world, other] = [await grown('watch-bad', 'a', 2), await grown('watch-other', 'a', 2)]
     const { position = '' } = await new WatchClient(world, [oneKey('a')]).open('a')
     const { position: foreign = '' } = await new WatchClient(other, [prefix('')]).open('a')
@@ -237,7 +237,7 @@ suite('watches: positions and history', ({ test }) => {
     expect.is(historyOn(world, 'a'), 0)
   })
 
-  test('at current, the reader has exactly the state, although it was written during the scan', async () => {
+  test('at the "current" event, the reader has exactly the state, although it was written during the scan', async () => {
     const world = await grown('watch-reset', 'abc', 4)
     await filled(world, 600)
     const client = new WatchClient(world, [prefix('key')], { since: 'start' })
@@ -257,7 +257,7 @@ suite('watches: positions and history', ({ test }) => {
     expect.ok(client.events.every((event) => event.kind !== 'changes' || event.position === undefined))
   })
 
-  test('a damaged history is passed over for that of another replica', async () => {
+  test('a damaged history is skipped for that of another replica', async () => {
     const world = await grown('watch-damage', 'abc', 1)
     const client = await new WatchClient(world, [prefix('')]).open('a')
     client.close()
@@ -344,7 +344,7 @@ suite('watches: how they end', ({ test }) => {
     expect.is((await (await client.open('b')).gets(3)).length, 3)
   })
 
-  test('a slow reader is cut off with its position, unless it wants only the latest changes', async () => {
+  test('a slow reader is disconnected with its position, unless it wants only the latest changes', async () => {
     const world = await grown('watch-slow', 'a', 1)
     const [slow, latest, fast] = [
       new WatchClient(world, [prefix('')]),

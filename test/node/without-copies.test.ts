@@ -12,7 +12,7 @@ import { connect, invite, revoke } from './closed-world.js'
 
 const isReady = ({ driver }: VirtualNode): boolean => driver?.readiness().ready === true
 
-/** A cluster of members with copies, and the warnings that they have logged since it was ready. */
+/** A cluster of members with replicas, and the warnings that they have logged since it was ready. */
 async function cluster(
   names: string,
   tuning: Partial<NodeTuning> = {},
@@ -58,7 +58,7 @@ function vanish(world: World, node: VirtualNode): void {
   world.endWithoutCopies(node)
 }
 
-suite('members without copies', ({ test }) => {
+suite('members without replicas', ({ test }) => {
   test('come and vanish by the hundreds, and leave no trace and no warning', async () => {
     const { world, warnings } = await cluster('abc')
     const state = (): unknown =>
@@ -101,7 +101,7 @@ suite('members without copies', ({ test }) => {
     expect.is(await write(world, await started(world, 'late')), 'set')
   })
 
-  test('know the time, do not hold back the cluster version, and are refused once it has risen', async () => {
+  test('know the time, do not hold back the cluster version, and are rejected once it has risen', async () => {
     const { world } = await cluster('a')
     const old = await started(world, 'old', ({ clock }) => (clock.wallErrorMs = 3_600_000))
     expect.ok(Math.abs((old.driver?.status().time.ownClockAheadMs ?? 0) - 3_600_000) < 100)

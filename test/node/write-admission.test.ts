@@ -8,7 +8,7 @@ const SET = { op: 'set', key: Buffer.from('k'), value: Buffer.from('value') }
 const DELETE = { op: 'delete', key: Buffer.from('k') }
 const TIME = { op: 'time' }
 
-/** What can be the matter with a partition or a write, in the order in which it decides. */
+/** The conditions that affect the admission of a write, in order of precedence, each with the expected decision. */
 const TROUBLES = [
   ['lagging slave', 'wait: the log keeps entries'],
   ['applied before', 'repeat: set'],
@@ -61,7 +61,7 @@ suite('write admission', ({ test }) => {
     expect.is(decision(SET, []), 'admit')
   })
 
-  test('a rule spares the writes that do not need what is lacking', () => {
+  test('a rule exempts writes that do not need the missing resource', () => {
     for (const [operation, troubles, expected] of [
       [DELETE, ['full disk', 'no such key'], 'admit'],
       [DELETE, ['full log'], 'admit'],

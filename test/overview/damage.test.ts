@@ -20,12 +20,12 @@ const isCaughtUp = (world: World, name: string): boolean => {
 }
 
 suite('the health of a damaged cluster', ({ test }) => {
-  test('does not count a damaged copy, from the moment when its node is ready again', async () => {
+  test('does not count a damaged replica, from the moment when its node is ready again', async () => {
     const world = await filled('abc')
     const slave = nodeWith(world, 'slave')
     const master = nodeWith(world, 'master')
     const { step } = Repairs.prototype
-    Repairs.prototype.step = () => {} // no member answers, so the damage stays open
+    Repairs.prototype.step = () => {} // no member responds, so the damage stays open
     try {
       damage(world, slave)
       world.node(slave).driver?.scrub(undefined, () => {})
@@ -67,7 +67,7 @@ suite('the health of a damaged cluster', ({ test }) => {
     expect.is(await healthAt(world, 'a'), 'ok 1 1')
   })
 
-  test('is critical while copies differ without a majority, also after a restart', async () => {
+  test('is critical while replicas differ without a majority, also after a restart', async () => {
     const world = await filled('abc')
     for (const name of 'bc') await forge(world, name, 'x', name)
     await scrub(world)

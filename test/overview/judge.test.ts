@@ -12,7 +12,7 @@ import { expect, suite } from '../harness.js'
 import { factsOf, wellState, withMembers, withPartition } from './states.js'
 
 const DEAD = { health: 'dead', running: false, goneSeconds: 60 } as const
-/** The partitions are on n0 to n5, and the map on n0 to n2. So n6 has no copy, and n5 only one. */
+/** The partitions are on n0 to n5, and the map on n0 to n2. So n6 has no replica, and n5 only one. */
 const seven = wellState(7, 4)
 const doubtful = withPartition(withMembers(seven, 'n2', DEAD), 0, { unavailable: ['n1'] })
 const { status } = factsOf(seven)
@@ -44,7 +44,10 @@ const scrubbed = (ageDays: number, intervalDays: number, hasOwnDamage = false): 
 const surveyed = (...members: Facts['surveyed']): Facts => factsOf(seven, { surveyed: members })
 const relayedBy = (...possibleRelays: string[]): Facts =>
   factsOf({ ...seven, relayed: [{ members: ['n0', 'n1'], through: 'n2', possibleRelays }] })
-/** Four nodes, the first three with the map. Each letter is a node's zone, and `preferring` what each prefers. */
+/**
+ * Four nodes, of which the first three replicate the map. `letters` has each node's zone, and `preferring` its
+ * preferred zone.
+ */
 function zoned(letters: string, preferring = '', state = wellState(4, 4)): Facts {
   const members = state.members.map((member, at) => ({
     ...member,
@@ -240,7 +243,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ]
 ]
 
-suite('the judgement', ({ test }) => {
+suite('the health evaluation', ({ test }) => {
   for (const [when, facts, verdict] of CASES) {
     test(`is "${verdict}" when ${when}`, () => {
       const { health } = overviewOf(facts)
@@ -250,15 +253,15 @@ suite('the judgement', ({ test }) => {
     })
   }
 
-  test('does not count a copy that is not whole towards the tolerance, but still counts its vote', () => {
+  test('does not count a replica that is not intact towards the tolerance, but still counts its vote', () => {
     for (const kind of ['damaged', 'lost', 'differing'] as const) {
       expect.is(overviewOf(surveyed(faulty('n1', kind))).failureTolerance, 0)
       expect.is(overviewOf(surveyed(faulty('n1', kind), faulty('n2', kind))).partitions[0]?.master, 'n0')
     }
   })
 
-  test('has exactly the codes that its page lists', () => {
-    const table = readFileSync('docs/how-to/is-it-well.md', 'utf8').split('## Findings')[1] ?? ''
+  test('has exactly the codes that its documentation page lists', () => {
+    const table = readFileSync('docs/how-to/health-checks.md', 'utf8').split('## Findings')[1] ?? ''
     const documented = table.split('\n').flatMap((row) => row.split('|')[1]?.match(/(?<=`)\w+(?=`)/g) ?? [])
     expect.equal(documented.sort(), [...new Set(CASES.flatMap(([, , verdict]) => verdict.split(' ').slice(1)))].sort())
   })
@@ -278,7 +281,7 @@ suite('the judgement', ({ test }) => {
     )
   })
 
-  test('says when the copies of a dead member are replaced, or why they are not', () => {
+  test('says when the replicas of a dead member are replaced, or why they are not', () => {
     expect.match(
       nextOf(factsOf(withMembers(seven, 'n5', DEAD)), 'member_dead'),
       'will be replaced on other nodes in about 4 minutes'
@@ -295,7 +298,7 @@ suite('the judgement', ({ test }) => {
     )
   })
 
-  test('promises no replacement of copies that the file places, or that have no quorum, and advises leave only with a quorum', () => {
+  test('promises no replacement of replicas that the file places, or that have no quorum, and advises leave only with a quorum', () => {
     const placed = { ...seven, isPlacedByFile: true }
     expect.match(
       nextOf(factsOf(withMembers(placed, 'n5', { ...DEAD, goneSeconds: 301 })), 'member_dead'),
@@ -349,10 +352,10 @@ suite('elections', ({ test }) => {
   })
 })
 
-suite('masters that were heard of', ({ test }) => {
+suite('cached remote masters', ({ test }) => {
   const orphaned = withPartition(withMembers(seven, 'n3', { running: false }), 3, { master: undefined })
 
-  test('are asked for only at the running replicas of a partition without one', () => {
+  test('are requested only from the running replicas of a partition without one', () => {
     expect.equal(
       [informants(seven), informants(orphaned), informants({ ...seven, hearsMasters: false })],
       [[], ['n4', 'n5'], ['n1', 'n2']]

@@ -19,7 +19,7 @@ function expectNoAlarm(lines: readonly string[], told: RegExp): void {
   expect.match(lines.join('\n'), told)
 }
 
-suite('the judgement while copies move', ({ test }) => {
+suite('the health evaluation while replicas move', ({ test }) => {
   test('is ok while nodes join, partitions split and a node leaves', async () => {
     const world = await grown('moves', 'ab', 4)
     for (const name of 'cd') {
@@ -39,7 +39,7 @@ suite('the judgement while copies move', ({ test }) => {
     expectNoAlarm(await linesUntil(world, 'a', () => mapOn(world, 'a').members.length === 3), /b is leaving/)
   })
 
-  test('is a warning once a copy has not advanced for a minute', async () => {
+  test('is a warning once a replica has not advanced for a minute', async () => {
     const world = await grown('stalled', 'ab', 1)
     // A partition that was split off cannot be copied from its log.
     await ask(world, 'a', 2)

@@ -9,7 +9,7 @@ import { wellState, withMembers, withPartition } from './states.js'
 import { StreamReader } from './stream-reader.js'
 
 suite('/v1/overview and /v1/health', ({ test }) => {
-  test('send an event at once and after each change, and otherwise only signs of life', () =>
+  test('send an event at once and after each change, and otherwise only keep-alives', () =>
     withFixture({}, async ({ node, url }) => {
       node.state = wellState(3, 4)
       const reader = new StreamReader(url)
@@ -23,7 +23,7 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       reader.close()
     }))
 
-  test('look at the node once for all readers, and not at all without one', () =>
+  test('poll the node once for all readers, and not at all without one', () =>
     withFixture({}, async ({ node, url }) => {
       let looks = 0
       node.clusterState = () => ({ ...wellState(3, 4), epoch: ++looks })
@@ -45,14 +45,14 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       })
     }))
 
-  test('wait for the end of an election before they give a single answer', () =>
+  test('wait for the end of an election before they give a single response', () =>
     withFixture({}, async ({ node, url }) => {
       let looks = 0
       node.clusterState = () => withPartition(wellState(3, 1), 0, { master: ++looks < 5 ? undefined : 'n1' })
       expect.match((await ask(url, 'GET', '/v1/overview')).body, '"master":"n1"')
     }))
 
-  test("learn a new partition's master from news that first came before the partition", () =>
+  test("learn a new partition's master from a report that first arrived before the partition", () =>
     withFixture({}, async ({ node, url }) => {
       const seenFromAfar = (count: number): ClusterState => {
         const state = wellState(3, count)
@@ -74,10 +74,10 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       expect.match((await ask(url, 'GET', '/v1/health')).body, 'All is well: 3 nodes, 2 partitions')
     }))
 
-  test('skip editions for a reader that does not read, and then send it the newest', () =>
+  test('skip snapshots for a reader that does not read, and then send it the newest', () =>
     withFixture({}, async ({ node, url }) => {
       const state = wellState(1, 1)
-      // So that the kernel's buffers are soon full.
+      // Large members, so that the kernel's buffers fill quickly.
       const members = state.members.map((member) => ({ ...member, http: 'x'.repeat(3_000_000) }))
       let looks = 0
       node.clusterState = () => ({ ...state, members, epoch: Math.min(++looks, 14) })
@@ -103,7 +103,7 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       expect.match(reader.text, /event: ended\ndata: .*"stopping"/)
     }))
 
-  test('answer 503, and log it, if the state cannot be read', () =>
+  test('respond with 503, and log it, if the state cannot be read', () =>
     withFixture({}, async ({ node, url, log }) => {
       node.clusterState = () => {
         throw new Error('planted')
@@ -112,7 +112,7 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       expect.match(JSON.stringify(log), 'planted')
     }))
 
-  test('find a lone node well, serve any token, and end its stream when the token is revoked', async () => {
+  test('report a lone node as healthy, serve any token, and end its stream when the token is revoked', async () => {
     const node = await startRealNode('solo', '--partitions', '2')
     try {
       const made = await fetch(`${node.http}/v1/tokens`, {

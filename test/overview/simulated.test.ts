@@ -15,7 +15,7 @@ const SURVEY_MS = 100
  */
 const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
 
-/** A node's overview, after one round of questions about masters, which must not wait for any failed member. */
+/** A node's overview, after one round of requests for masters, which must not wait for any failed member. */
 async function overviewAt(
   world: World,
   name: string,

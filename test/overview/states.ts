@@ -13,8 +13,7 @@ const group = (voters: readonly string[]): GroupState => ({
 })
 
 /**
- * A cluster in good order, seen by n0. Partition `p` is on the members from `p` on, and the cluster map on the first
- * ones.
+ * A healthy cluster, seen by n0. Partition `p` is on the members from `p` on, and the cluster map on the first ones.
  */
 export function wellState(memberCount: number, partitionCount: number): ClusterState {
   const names = Array.from({ length: memberCount }, (_, at) => `n${at}`)

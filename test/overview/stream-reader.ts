@@ -42,7 +42,7 @@ export class StreamReader {
       })
   }
 
-  /** Waits until the newest event fits. */
+  /** Waits until the newest event satisfies `fits`. */
   async until(what: string, fits: (seen: Seen) => boolean): Promise<Seen> {
     let found: Seen | undefined
     await eventually(what, () => {

@@ -4,7 +4,7 @@ import type { World } from '../../sim/world/world.js'
 import { expect } from '../harness.js'
 import { factsOf } from './states.js'
 
-/** What `gokeydb check` learns through a simulated node. */
+/** The overview that `gokeydb check` gets through a simulated node. */
 export async function checkAt(world: World, name: string, elections = new Elections()): Promise<Overview> {
   const { driver } = world.node(name)
   expect.ok(driver)

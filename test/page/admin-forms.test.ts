@@ -5,7 +5,7 @@ import { formatDuration, parseDuration } from '../../src/page/parts/times.js'
 import { Principal } from '../../src/server/access/index.js'
 import { expect, suite } from '../harness.js'
 
-suite('rights and times on the page', ({ test }) => {
+suite('permissions and times in the web UI', ({ test }) => {
   const form = {
     name: ' web ',
     isAdmin: false,
@@ -33,7 +33,7 @@ suite('rights and times on the page', ({ test }) => {
       expect.throws(() => tokenRequest({ ...form, databases }, undefined), /must be numbers/)
   })
 
-  test('the page allows exactly what the node allows', () => {
+  test('the web UI allows exactly what the node allows', () => {
     const rights = { name: 'web', admin: false, read: ['motd', 'ä*'], write: ['a:*', 'lock'], db: [1] }
     const principal = new Principal('web', { ...rights, isAdmin: false, databases: rights.db })
     for (const right of ['read', 'write'] as const) {

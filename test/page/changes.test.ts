@@ -26,7 +26,7 @@ const HANDING_OVER = withMember(during(FOUR, 'node2'), 'node2', { health: 'alive
 const STUCK: Seen = { ...HANDING_OVER, health: { status: 'critical', summary: '', findings: [] } }
 const planned = (overview: Seen, state: 'running' | 'done'): Seen => ({ ...overview, plan: { state, from: 4, to: 8 } })
 
-suite('the events that the page finds between two overviews', ({ test }) => {
+suite('the events that the web UI finds between two overviews', ({ test }) => {
   for (const [name, from, to, texts] of [
     ['nothing', FOUR, { ...FOUR, epoch: 2 }, []],
     ['a node that learns of its cluster', { ...FOUR, members: [], partitions: [] }, FOUR, []],

@@ -37,7 +37,7 @@ const anyBytes = fc.oneof(
   fc.array(pieces).map((parts) => bytes(parts.join('')))
 )
 
-suite('a key on the page', ({ test }) => {
+suite('a key in the web UI', ({ test }) => {
   test('shows what cannot be seen as \\xNN', () => {
     const shown = [
       'a b',
@@ -80,7 +80,7 @@ suite('a key on the page', ({ test }) => {
   })
 })
 
-suite('a value on the page', ({ test }) => {
+suite('a value in the web UI', ({ test }) => {
   test('opens in the format that fits it', () => {
     expect.equal(
       ['{"a":1}', '42', 'hello', '', '\xff', 'a\0'].map((value) => formatsOf(bytes(value))[0]),

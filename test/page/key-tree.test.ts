@@ -16,7 +16,7 @@ const bytes = (latin1: string): Bytes => latin1 as Bytes
 const numbered = (prefix: string, count: number, end = ''): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(6, '0')}${end}`)
 
-/** A store whose scans are answered a turn after they have read, so that changes can overtake them. */
+/** A fake store whose scans return one turn after they have read, so that changes can overtake them. */
 class World {
   readonly keys: Set<string>
   readonly tree: KeyTree
@@ -148,7 +148,7 @@ suite('the tree of keys', ({ test }) => {
 suite('following changes', ({ test }) => {
   const change: Change = { kind: 'set', key: bytes('a'), revision: 1 }
 
-  /** Runs until `count` things have happened, and returns them. */
+  /** Runs until `count` events have occurred, and returns them. */
   async function story(watch: Watch, count: number): Promise<string[]> {
     const seen: string[] = []
     const stop = new AbortController()

@@ -65,14 +65,14 @@ export const withPartitions = (
   partitions: overview.partitions.map((partition) => ({ ...partition, ...change(partition) }))
 })
 
-/** The node does not answer, and its partitions have no master yet. */
+/** The overview during a failover: the node is unresponsive, and its partitions have no master yet. */
 export const during = (overview: Seen, name: string): Seen =>
   withPartitions(
     withMember(overview, name, { health: 'suspect' }),
     ({ master, slaves }) => master === name && { master: null, slaves: [name, ...slaves] }
   )
 
-/** The node is dead, and the first slave of each of its partitions has taken over. */
+/** The overview after a failover: the node is dead, and the first slave of each of its partitions has taken over. */
 export const after = (overview: Seen, name: string): Seen =>
   withPartitions(
     withMember(overview, name, { health: 'dead' }),

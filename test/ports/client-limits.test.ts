@@ -24,7 +24,7 @@ suite('limits for clients', ({ test }) => {
     expect.is(valueProblem(Buffer.alloc(VALUE_BYTES_MAX + 1))?.code, 'value_too_large')
   })
 
-  test('the largest write can be forwarded, logged and answered', () => {
+  test('the largest write can be forwarded, logged and returned', () => {
     const routed = { id: 1, partition: toPartitionId(1), epoch: toEpoch(1), timeoutMs: 5000 }
     const frame = encodeKvFrame([
       { kind: 'request', request: { ...routed, op: 'write', generation, floor: 1, command } },

@@ -51,7 +51,7 @@ suite('the budgets of a memory limit', ({ test }) => {
     )
   })
 
-  test('are whole numbers that never shrink when the limit grows', () => {
+  test('are integers that never shrink when the limit grows', () => {
     for (const limit of LIMITS) {
       for (const name of NAMES)
         expect.ok(

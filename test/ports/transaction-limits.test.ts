@@ -6,7 +6,7 @@ import { expect, suite } from '../harness.js'
 import { from } from '../core/kv/harness.js'
 
 const { constantFrom, oneof, record } = fc
-/** Mostly the first, valid value, so that many transactions are accepted. */
+/** Generates `valid` most of the time, so that many transactions are accepted. */
 const mostly = (valid: unknown, ...others: unknown[]): fc.Arbitrary<unknown> =>
   oneof({ arbitrary: fc.constant(valid), weight: 6 }, constantFrom(...others))
 const key = mostly(Buffer.of(0xff), Buffer.alloc(0), Buffer.alloc(1024), Buffer.alloc(1025))

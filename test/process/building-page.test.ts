@@ -4,7 +4,7 @@ import { expect, suite } from '../harness.js'
 import { Page, Terminal } from './followed-page.js'
 import { temporaryDirectory } from './processes.js'
 
-const FILE = 'docs/getting-started/building-on-the-store.md'
+const FILE = 'docs/getting-started/http-tutorial.md'
 
 suite(FILE, ({ test }) => {
   test('prints what it shows, when its commands are pasted in order', async () => {

@@ -22,19 +22,19 @@ const MB = 1_000_000
  * arrived, however long that takes. `GOKEYDB_BULK_MB=1000` runs the test at full size.
  */
 const BULK_BYTES = Number(process.env['GOKEYDB_BULK_MB'] ?? 8) * MB
-/** The minimum number of measured answers from each peer. */
+/** The minimum number of measured responses from each peer. */
 const ANSWERS = 100
 const PROBE_EVERY_MS = 20
 /**
- * The delay of a probe is measured in bytes of bulk data that arrive before its answer. Unlike a time, a byte count is
- * the same on any machine. This constant is the limit for the 95th percentile: what the slow link transfers in 0.25 s.
- * The window for bulk data lets 0.15 s queue up.
+ * The delay of a probe is measured in bytes of bulk data that arrive before its response. Unlike a time, a byte count
+ * is the same on any machine. This constant is the limit for the 95th percentile: what the slow link transfers in 0.25
+ * s. The window for bulk data lets 0.15 s queue up.
  */
 const BYTES_BEFORE_ANSWER = LINK_RATE / 4
 /**
  * The limit for the 95th percentile when probes compete with six bulk streams (more than a state transfer uses). It is
- * what the slow link transfers in 0.5 s, the default probe timeout. A probe that is answered within that time does not
- * make its target a suspect.
+ * what the slow link transfers in 0.5 s, the default probe timeout. A probe that is acknowledged within that time does
+ * not make its target a suspect.
  */
 const MIXED_BYTES_BEFORE_ANSWER = LINK_RATE / 2
 /**
@@ -73,7 +73,7 @@ async function connectOver(from: TestNode, to: TestNode, rate?: number): Promise
   return link
 }
 
-/** Answers pings, reads snapshots, and counts the bulk data that arrived. */
+/** Acknowledges pings, reads snapshots, and counts the bulk data that arrived. */
 function serve(node: TestNode): { bulkBytes: number } {
   const seen = { bulkBytes: 0 }
   node.onInput = (input) => {
@@ -93,13 +93,13 @@ function serve(node: TestNode): { bulkBytes: number } {
   return seen
 }
 
-/** Pings some peers at a steady rate, and records how much bulk data arrived before each answer. */
+/** Pings some peers at a steady rate, and records how much bulk data arrived before each response. */
 class Prober {
   readonly #node: TestNode
   readonly #bulk: { readonly bulkBytes: number }
   readonly #sent = new Map<number, number>()
   readonly #peers: readonly TestNode[]
-  /** Bytes before each answer, by peer. */
+  /** Bytes before each response, by peer. */
   readonly #waited: ReadonlyMap<TestNode['peer'], number[]>
   #sequence = 0
   #timer: NodeJS.Timeout | undefined
@@ -130,12 +130,12 @@ class Prober {
     await until('every ping is answered', () => this.#sent.size === 0, PATIENCE_MS)
   }
 
-  /** Whether every peer has answered often enough. */
+  /** Whether every peer has responded often enough. */
   get isDone(): boolean {
     return [...this.#waited.values()].every(({ length }) => length >= ANSWERS)
   }
 
-  /** Bytes of bulk data that arrived before each answer of one peer. */
+  /** Bytes of bulk data that arrived before each response of one peer. */
   waited({ peer }: TestNode): readonly number[] {
     return this.#waited.get(peer) ?? []
   }

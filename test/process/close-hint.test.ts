@@ -178,7 +178,7 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
         `suspected after ${Math.round(suspectMs)} ms; a probe takes ${PROBE_INTERVAL_MS}`
       )
       const suspectedMs = performance.now()
-      // Closed connections and unanswered dials are only hints: they do not shorten the suspicion.
+      // Closed connections and dials without a response are only hints: they do not shorten the suspicion.
       for (const link of pair.links.values()) link.cut()
       await pair.believes('a', 'b', 'dead', SUSPICION_MS + 10_000)
       const deadMs = performance.now() - suspectedMs

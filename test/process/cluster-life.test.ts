@@ -50,7 +50,7 @@ class Three {
   }
 }
 
-suite('founding, in real processes', ({ test, after }) => {
+suite('bootstrap, in real processes', ({ test, after }) => {
   const cluster = new Three()
   const again = new Three()
   after(async () => {
@@ -69,7 +69,7 @@ suite('founding, in real processes', ({ test, after }) => {
     await again.writable('b')
   })
 
-  test('a single node of three accepts connections but founds no cluster; it founds one together with a majority of the others', async () => {
+  test('a single node of three accepts connections but bootstraps no cluster; it bootstraps one together with a majority of the others', async () => {
     await cluster.configure()
     await cluster.start('a')
     expect.is((await ask(cluster.at('a'), 'GET', '/readyz')).status, 503)
@@ -83,7 +83,7 @@ suite('founding, in real processes', ({ test, after }) => {
   })
 
   test(
-    'a minority answers 503 with Retry-After and changes nothing; it continues once there is a majority',
+    'a minority returns 503 with Retry-After and changes nothing; it continues once there is a majority',
     async () => {
       expect.is((await setKey(cluster.at('a'), 'kept', 'before')).status, 200)
       await Promise.all([cluster.node('b').kill(), cluster.node('c').kill()])
@@ -104,7 +104,7 @@ suite('founding, in real processes', ({ test, after }) => {
   )
 
   test(
-    'a node whose directory was deleted never returns with its old identity; it reports that and still answers',
+    'a node whose directory was deleted never returns with its old identity; it reports that and still responds',
     async () => {
       await cluster.node('a').kill()
       rmSync(join(cluster.directory, 'data', 'a'), { recursive: true })
@@ -129,7 +129,7 @@ suite('a slave that was down', ({ test, after }) => {
   after(() => cluster.stop())
 
   test(
-    'gets the log that it missed, and can answer for every key',
+    'gets the log that it missed, and can serve every key',
     async () => {
       await cluster.configure()
       await cluster.start('a', 'b', 'c')

@@ -141,7 +141,7 @@ suite('the command line, in real processes', ({ test }) => {
     expect.match(second.err, /lost/)
   })
 
-  test('a node refuses the requests of web pages, except of those that --origin allows', async () => {
+  test('a node rejects the requests of web pages, except of those that --origin allows', async () => {
     const node = lone(join(temporaryDirectory(), 'data'), '--origin', 'https://shop.example')
     const { port } = new URL((await node.listening()).http)
     for (const [origin, status] of [
@@ -287,7 +287,7 @@ suite('the command line, in real processes', ({ test }) => {
     await node.kill()
   })
 
-  test('a command for a running node refuses options that start one, with exit code 2', async () => {
+  test('a command for a running node rejects options that start one, with exit code 2', async () => {
     const directory = join(temporaryDirectory(), 'data')
     for (const command of ['scale', 'leave']) {
       const asking = new NodeProcess([command, '--data', directory, '--bind', '0.0.0.0'])

@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { expect, suite } from '../harness.js'
 import { Terminal } from './followed-page.js'
 
-const PAGES = ['README.md', 'docs/getting-started/library.md', 'docs/how-to/in-place-of-leveldb.md']
+const PAGES = ['README.md', 'docs/getting-started/library.md', 'docs/how-to/migrate-from-leveldb.md']
 
 suite('the JavaScript examples that need only a node', ({ test }) => {
   test('print what their comments say', async () => {
@@ -19,7 +19,7 @@ suite('the JavaScript examples that need only a node', ({ test }) => {
           .map(([, block]) => block)
           .join('')
         const promised = [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line]) => line)
-        // It runs in the checkout, where the package can import itself by its name.
+        // The example runs in the checkout, where the package can import itself by its name.
         const { stdout } = await promisify(execFile)(process.execPath, [
           '--input-type=module',
           '-e',

@@ -6,7 +6,7 @@ import { ClassicLevel } from 'classic-level'
 /** How a process died. After a kill, everything it wrote remains. After a power failure, only synced data remains. */
 export type Death = 'killed' | 'without power'
 
-/** Simulates the death of the process: thrown instead of carrying out a change to a file or database. */
+/** Simulates the death of the process: thrown instead of applying a change to a file or database. */
 export class Died extends Error {}
 
 /**

@@ -119,7 +119,7 @@ suite("a node's very first start", ({ test }) => {
     expect.is(await refusal(directory), 'lost')
   })
 
-  test('is not repeated if only the identity is missing: the refusal says so, and the node starts once the file is back', async () => {
+  test('is not repeated if only the identity is missing: the error says so, and the node starts once the file is back', async () => {
     const directory = join(root, 'no identity')
     await start(directory)
     await rename(join(directory, 'identity.key'), join(root, 'saved.key'))

@@ -48,7 +48,7 @@ suite('nodes that leave when they are stopped, in real processes', ({ test, afte
     })
 
   test(
-    'the fourth of four nodes hands over its data on SIGTERM, and is no longer a member',
+    'the fourth of four nodes transfers its data on SIGTERM, and is no longer a member',
     async () => {
       const address = await start('a', '--partitions', '4')
       for (const name of ['b', 'c']) await start(name, '--join', address, '--leave')
@@ -74,7 +74,7 @@ suite('nodes that leave when they are stopped, in real processes', ({ test, afte
   )
 
   test(
-    'the third of three nodes is needed for three copies, so it logs this, stops, and remains a member',
+    'the third of three nodes is needed for three replicas, so it logs this, stops, and remains a member',
     async () => {
       node('c').signal('SIGTERM')
       expect.equal(await node('c').exited, { code: 0, signal: null }, node('c').err)

@@ -53,10 +53,15 @@ export class MemoryGroup extends ControlGroup {
   }
 }
 
-/** Short, so that a process in a `CpuGroup` is slow, and not stopped for a heartbeat at a time. */
+/**
+ * The CPU quota period. It is short, so that a process in a `CpuGroup` is slowed evenly instead of pausing for a
+ * heartbeat interval.
+ */
 const CPU_PERIOD_US = 20_000
 
-/** Its processes get no more than a share of a core, and by their weight not much less on a busy machine. */
+/**
+ * A cgroup that caps its processes at a share of one core. Its CPU weight keeps them near that share on a busy machine.
+ */
 export class CpuGroup extends ControlGroup {
   /** @param percent of one core, at least 5 */
   constructor(percent: number) {

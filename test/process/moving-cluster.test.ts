@@ -12,7 +12,7 @@ interface Seen {
 }
 
 /**
- * Eight nodes without a configuration file: the first founds the cluster, and the others join it. Every start uses
+ * Eight nodes without a configuration file: the first bootstraps the cluster, and the others join it. Every start uses
  * other ports.
  */
 class Eight {
@@ -108,7 +108,7 @@ suite('eight nodes whose addresses change, in real processes', ({ test, after })
   test(
     'reconnect after half of them were restarted on other ports at the same time',
     async () => {
-      const half = NAMES.filter((_, i) => i % 2 === 0) // the founder is among them
+      const half = NAMES.filter((_, i) => i % 2 === 0) // includes the node that bootstrapped the cluster
       await Promise.all(half.map((name) => cluster.node(name).kill()))
       await cluster.start(half)
       await eventually('all nodes see each other at their new ports', () => cluster.isWhole(), 60_000)

@@ -47,7 +47,7 @@ export class NodeProcess {
   out = ''
   /** The last 200,000 characters of the output to stderr. */
   err = ''
-  /** Undefined while it runs. */
+  /** Undefined while the process runs. */
   exit: { readonly code: number | null; readonly signal: NodeJS.Signals | null } | undefined
   readonly exited: Promise<{ readonly code: number | null; readonly signal: NodeJS.Signals | null }>
 
@@ -91,7 +91,7 @@ export class NodeProcess {
   }
 
   /**
-   * Waits until the node says that `/readyz` answers 200. For that, enough other nodes of its cluster must be running.
+   * Waits until the node says that `/readyz` returns 200. For that, enough other nodes of its cluster must be running.
    */
   ready(limitMs = 90_000): Promise<StartLine> {
     return this.#startLine('ready', 1, limitMs)
@@ -160,7 +160,7 @@ export interface HttpAnswer {
 
 const agent = new Agent({ keepAlive: true, maxSockets: 64 })
 
-/** One HTTP request; rejects if no answer came. */
+/** One HTTP request; rejects if no response came. */
 export function ask(
   base: string,
   method: string,

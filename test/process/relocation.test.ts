@@ -89,7 +89,7 @@ suite('nodes that joined by multiaddr alone, in real processes', ({ test, after 
   after(() => cluster.stop())
 
   test(
-    'three of them hold three copies of everything, and survive the loss of the first',
+    'three of them hold three replicas of everything, and survive the loss of the first',
     async () => {
       await cluster.start('a', '--partitions', '4')
       for (const name of ['b', 'c']) await cluster.start(name)
@@ -110,11 +110,11 @@ suite('nodes that joined by multiaddr alone, in real processes', ({ test, after 
   )
 
   test(
-    'new nodes take over the copies of one that is declared lost, and then one of them hands over its data and leaves',
+    'new nodes take over the replicas of one that is declared lost, and then one of them transfers its data and leaves',
     async () => {
       await cluster.start('d')
       await cluster.start('e')
-      // The cluster expects the first node to return: no copy is moved until an operator declares it lost.
+      // The cluster expects the first node to return: no replica is moved until an operator declares it lost.
       const farewell = new NodeProcess(['leave', cluster.at('b').replace('http://', ''), '-node=a'])
       expect.equal(await farewell.exited, { code: 0, signal: null }, farewell.err + farewell.out)
       await eventually(

@@ -133,7 +133,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     )
   })
 
-  test('a slave answers linearizable reads, and local reads report their maximum age', async () => {
+  test('a slave serves linearizable reads, and local reads report their maximum age', async () => {
     const answer = await getKey(at('node3'), 'key-1', '&consistency=local')
     expect.ok(answer.status === 200 || answer.status === 404, answer.body)
     expect.match(String(answer.headers['x-max-age-ms']), /^\d+$/)
@@ -185,7 +185,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
 
   let joined: NodeProcess | undefined
   test(
-    'a seventh node joins by multiaddr alone and answers for every key',
+    'a seventh node joins by multiaddr alone and serves every key',
     async () => {
       const seventh = (joined = new NodeProcess([
         '--data',
@@ -220,7 +220,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
         return members.find(({ name }) => name === 'seventh')?.health === 'alive'
       })
 
-      // It returns without --join, because it remembers the addresses of the others.
+      // The node rejoins without --join, because it remembers the addresses of the others.
       await seventh.kill()
       const again = new NodeProcess([
         '--data',
@@ -246,7 +246,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   )
 
   test(
-    'on SIGTERM a node hands over its masterships and exits with 0; writes through the others do not wait for an election',
+    'on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election',
     async () => {
       await mastersAtHome()
       const node1 = nodes.get('node1') as NodeProcess

@@ -17,7 +17,7 @@ const takenBytes = (directory: string): number => {
 /** Random text, which hardly compresses and needs no URL encoding in a POST body. */
 const randomText = (): string => randomBytes((VALUE_BYTES * 3) / 4).toString('base64url')
 
-/** Writes values until a `/set` request is refused. Returns the number of accepted values, and the refusal. */
+/** Writes values until a `/set` request is rejected. Returns the number of accepted values, and the rejection. */
 async function fill(http: string): Promise<{ readonly count: number; readonly refusal: HttpAnswer }> {
   const value = randomText()
   for (let count = 0; ; count++) {
@@ -60,7 +60,8 @@ suite('A small disk', ({ test, afterEach }) => {
   }
 
   /**
-   * Repeats a request until it succeeds. Fails at once if a node has ended by itself, which a full disk must not cause.
+   * Retries a request until it succeeds. Fails at once if a node has exited by itself, which a full disk must not
+   * cause.
    */
   const post = async (http: string, path: string, form: string): Promise<void> => {
     await eventually(`${path} ${form.slice(0, 20)} is done`, async () => {

@@ -16,7 +16,7 @@ export function mount(sizeBytes: number): string | undefined {
 
 /**
  * Fills a disk, as another program might, until at most `leftBytes` are free. Returns a function that frees the space
- * again. It measures before each piece, because a node writes too: it answers a shrinking disk by writing its ballast
+ * again. It measures before each chunk, because a node writes too: it reacts to a shrinking disk by writing its ballast
  * file.
  */
 export function takeSpace(directory: string, leftBytes = 0): () => void {

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { ask, eventually, freePorts, NodeProcess, temporaryDirectory } from './processes.js'
 
-suite('a founder that is started again without its disk, in real processes', ({ test, after }) => {
+suite('a bootstrap member that is started again without its disk, in real processes', ({ test, after }) => {
   const directory = temporaryDirectory()
   const nodes: NodeProcess[] = []
   after(async () => {

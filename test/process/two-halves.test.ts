@@ -134,8 +134,8 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
   const cluster = new Halves(machines)
   after(() => cluster.stop())
   /**
-   * While the halves are cut off from each other, only the left one accepts writes to `leftKey`, and only the right one
-   * to `rightKey`.
+   * While the halves are isolated from each other, only the left one accepts writes to `leftKey`, and only the right
+   * one to `rightKey`.
    */
   let leftKey = ''
   let rightKey = ''

@@ -333,7 +333,7 @@ export const snapshotFrame: fc.Arbitrary<SnapshotFrame> = fc.oneof(
   fc.record({ kind: fc.constant('end' as const), recordCount: count })
 )
 
-/** @param own what only a request may have, or only a log */
+/** @param own generates the writes that are valid only in a request, or only in a log entry */
 const commandWith = (own: fc.Arbitrary<Command['write']>): fc.Arbitrary<Command> =>
   fc.record({
     sequence: count,

@@ -74,7 +74,10 @@ interface Codec<Value> {
   readonly arbitrary: Arbitrary<Value>
   encode(value: Value): Buffer
   decode(bytes: Uint8Array): Value
-  /** A second opinion on a codec that is written by hand. Without it, protobufjs' reading of the bytes is taken. */
+  /**
+   * Converts a value for protobufjs, to cross-check a hand-written codec. If absent, protobufjs' decoding of the bytes
+   * is used.
+   */
   plain?(value: Value): Plain
 }
 

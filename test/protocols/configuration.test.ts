@@ -42,7 +42,7 @@ suite('the payload of a configuration entry', ({ test }) => {
     )
   })
 
-  test('is refused if it is not a valid configuration', () => {
+  test('is rejected if it is not a valid configuration', () => {
     const fourteen = '0a0e0102030405060708090a0b0c0d0e'
     expect.is(decodeConfiguration(hex(fourteen)).voters.length, 14)
     for (const [what, bytes] of Object.entries({
@@ -73,7 +73,7 @@ suite('the payload of a configuration entry', ({ test }) => {
     }
   })
 
-  test('of random bytes is decoded or refused, without another error', () => {
+  test('of random bytes is decoded or rejected, without another error', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
@@ -86,7 +86,7 @@ suite('the payload of a configuration entry', ({ test }) => {
     )
   })
 
-  test('is never written with values that others would refuse', () => {
+  test('is never written with values that others would reject', () => {
     expect.throws(() => encodeConfiguration({ voters: [], learners: [] }), /0 voters/)
     expect.throws(() => encodeConfiguration({ voters: members(1), learners: members(1) }), /member 1 twice/)
     expect.throws(

@@ -255,7 +255,7 @@ suite('limits', ({ test }) => {
     expect.is(decodeOriginCommands(four)[0]?.commands.length, 4)
   })
 
-  test('encoding a value that others would refuse is a bug', () => {
+  test('encoding a value that others would reject is a bug', () => {
     const cases: ReadonlyArray<() => unknown> = [
       () => encodeMembershipFrame([{ ...ping, updates: times(33, () => record) }]),
       () => encodeMembershipFrame([{ ...sync, records: times(1025, () => record) }]),
@@ -359,7 +359,7 @@ suite('several frames', ({ test }) => {
     }
   })
 
-  test('large answers to a peer can always be sent: many acks, maps and values', () => {
+  test('large responses to a peer can always be sent: many acks, maps and values', () => {
     const acks = times(300, (sequence) => ({ ...ping, kind: 'ack' as const, sequence, updates: [largestRecord] }))
     let count = 0
     for (const frame of encodeMembershipFrames(acks)) {

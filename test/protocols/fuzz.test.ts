@@ -29,7 +29,7 @@ suite('damaged bytes', ({ test, before }) => {
   for (const codec of codecCases) {
     const mutants = codec.name.endsWith('Frame') ? FRAME_MUTANTS : RECORD_MUTANTS
     test(
-      `${codec.name}: ${mutants} damaged ones are decoded to something legal or refused with a DecodeError, within a short time`,
+      `${codec.name}: ${mutants} damaged ones are decoded to something legal or rejected with a DecodeError, within a short time`,
       () => {
         const seed = `damaged ${codec.name}`
         const prng = new Prng(seed)

@@ -77,7 +77,7 @@ const versionField = (field: number): string =>
 
 /** Partition 1, term 9, and 0 for the previous entry, the commit index and the round. */
 const APPEND_HEAD = hex('080110091800200028003000')
-/** Time limit in ms for refusing a hostile frame, longer than any pause of a busy machine. */
+/** Time limit in ms for rejecting a hostile frame, longer than any pause of a busy machine. */
 const SOON_MS = 20_000
 
 const frames = [
@@ -115,7 +115,7 @@ function messageOf(frame: Buffer): Buffer {
 
 suite('hostile frames', ({ test }) => {
   for (const { name, decode, sizeBytesMax, samples } of frames) {
-    test(`${name}: a megabyte of empty messages is refused because of their number, at once`, () => {
+    test(`${name}: a megabyte of empty messages is rejected because of their number, at once`, () => {
       const startMs = performance.now()
       expect.throws(() => decode(repeat('0a00', 512 * 1024)), /more than 4096 messages/)
       expect.throws(() => decode(repeat('0a020a00', 256 * 1024)), isDecodeError)
@@ -124,7 +124,7 @@ suite('hostile frames', ({ test }) => {
       expect.equal(decode(repeat('0a00', FRAME_MESSAGE_COUNT_MAX)), [])
     })
 
-    test(`${name}: a frame above the size limit is refused whatever it contains`, () => {
+    test(`${name}: a frame above the size limit is rejected whatever it contains`, () => {
       expect.throws(() => decode(Buffer.alloc(sizeBytesMax + 1)), /a frame of/)
     })
 
@@ -140,7 +140,7 @@ suite('hostile frames', ({ test }) => {
       expect.is(decode(all).length, samples.length)
     })
 
-    test(`${name}: a message with two kinds is refused, one with a field of a newer version is read`, () => {
+    test(`${name}: a message with two kinds is rejected, one with a field of a newer version is read`, () => {
       for (const sample of samples) {
         for (const other of samples) {
           const both = new Writer().bytes(1, Buffer.concat([messageOf(sample), messageOf(other)])).finish()
@@ -154,7 +154,7 @@ suite('hostile frames', ({ test }) => {
     })
   }
 
-  test('snapshot: a frame that is too large, or without exactly one known kind, is refused', () => {
+  test('snapshot: a frame that is too large, or without exactly one known kind, is rejected', () => {
     expect.throws(() => decodeSnapshotFrame(Buffer.alloc(SNAPSHOT_FRAME_SIZE_BYTES_MAX + 1)), /a snapshot frame of/)
     for (const bytes of ['', '2200', '1a0208001a020800', '12001a020800'])
       expect.throws(() => decodeSnapshotFrame(hex(bytes)), isDecodeError)
@@ -162,7 +162,7 @@ suite('hostile frames', ({ test }) => {
 })
 
 suite('hostile counts', ({ test }) => {
-  test('one entry, record, update, origin, command or snapshot record too many is refused because of the number', () => {
+  test('one entry, record, update, origin, command or snapshot record too many is rejected because of the number', () => {
     const entry = '3a0408011001'
     expect.throws(
       () => decodeReplicationFrame(frameOf(1, APPEND_HEAD, repeat(entry, APPEND_ENTRY_COUNT_MAX + 1))),
@@ -198,7 +198,7 @@ suite('hostile counts', ({ test }) => {
     expect.is(decodeSnapshotFrame(chunk(SNAPSHOT_RECORD_COUNT_MAX)).kind, 'records')
   })
 
-  test('one name, group, node of a group, recovery, step, stage or placement too many is refused because of the number', () => {
+  test('one name, group, node of a group, recovery, step, stage or placement too many is rejected because of the number', () => {
     const groups = (count: number): Buffer => repeat('1a030a0101', count)
     const names = (count: number): Buffer =>
       Buffer.concat(Array.from({ length: count }, (_, place) => new Writer().string(2, `n${place}`).finish()))
@@ -262,7 +262,7 @@ suite('hostile counts', ({ test }) => {
     )
   })
 
-  test('an activity reply is refused with too many keys, partitions or counts, and with a bucket or a database that does not exist', () => {
+  test('an activity reply is rejected with too many keys, partitions or counts, and with a bucket or a database that does not exist', () => {
     const reply = (rest: Uint8Array): Buffer => frameOf(27, hex('0800100018003000'), rest)
     for (const [entry, countMax] of [
       ['3a06080012001801', 32],
@@ -281,7 +281,7 @@ suite('hostile counts', ({ test }) => {
     }
   })
 
-  test('a survey reply is refused with one partition or one byte of its version too many, and skipped with an unknown value of free space', () => {
+  test('a survey reply is rejected with one partition or one byte of its version too many, and skipped with an unknown value of free space', () => {
     const reply = (version: string, freeSpace: number, rest: Uint8Array = hex('')): Buffer =>
       frameOf(
         21,
@@ -303,7 +303,7 @@ suite('hostile counts', ({ test }) => {
     expect.equal(decodeClusterFrame(reply('1', 4)), [])
   })
 
-  test('half a megabyte of empty or tiny sub-messages is refused at the first one, or because of the number', () => {
+  test('half a megabyte of empty or tiny sub-messages is rejected at the first one, or because of the number', () => {
     const many = 256 * 1024
     const startMs = performance.now()
     expect.throws(() => decodeReplicationFrame(frameOf(1, APPEND_HEAD, repeat('3a00', many))), /unknown kind/)
@@ -349,7 +349,7 @@ suite('hostile counts', ({ test }) => {
     expect.ok(performance.now() - startMs < SOON_MS)
   })
 
-  test('fields of entries are refused if they come before the fields that they depend on', () => {
+  test('fields of entries are rejected if they come before the fields that they depend on', () => {
     expect.throws(() => decodeReplicationFrame(frameOf(1, hex('3a0408011001'), APPEND_HEAD)), /before its entries/)
     expect.throws(() => decodeLogEntries(hex('120408011001' + '0801')), /before their first index/)
   })
@@ -364,7 +364,7 @@ suite('values of a newer version', ({ test }) => {
     return frame
   }
 
-  test('a message with an unknown consistency, operation, failure or refusal is skipped, but not the frame', () => {
+  test('a message with an unknown consistency, operation, failure or rejection is skipped, but not the frame', () => {
     expectSame(decodeKvFrame(withNumber99(encodeKvFrame(kvSamples), '6bc3a4736530')), kvSamples.slice(1))
     expectSame(decodeKvFrame(withNumber99(encodeKvFrame(kvSamples.slice(0, 2)), '3a0b081510')), kvSamples.slice(0, 1))
     expectSame(decodeKvFrame(withNumber99(encodeKvFrame(kvSamples.slice(7)), '4211084d10')), kvSamples.slice(7, 8))
@@ -374,7 +374,7 @@ suite('values of a newer version', ({ test }) => {
     )
   })
 
-  test('a message with an unknown state or kind of step in a plan is skipped, but a frame with such a map is refused', () => {
+  test('a message with an unknown state or kind of step in a plan is skipped, but a frame with such a map is rejected', () => {
     const [told] = clusterSamples.filter(({ kind }) => kind === 'plan-reply')
     const frame = (): Buffer =>
       encodeClusterFrame([...clusterSamples.slice(0, 1), ...(told === undefined ? [] : [told])])

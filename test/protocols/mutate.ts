@@ -4,7 +4,7 @@ import type { Prng } from '../../src/base/index.js'
 const AWKWARD = [0x00, 0x01, 0x07, 0x08, 0x0a, 0x10, 0x12, 0x7f, 0x80, 0x81, 0xfe, 0xff]
 
 /**
- * `bytes` with one to four random kinds of damage: changed bits or bytes, cuts, insertions, repetitions, and pieces of
+ * `bytes` with one to four random kinds of damage: changed bits or bytes, cuts, insertions, repetitions, and chunks of
  * `other`.
  */
 export function mutate(prng: Prng, bytes: Uint8Array, other: Uint8Array): Buffer {
@@ -27,7 +27,7 @@ function damaged(prng: Prng, bytes: Buffer, other: Uint8Array): Buffer {
     case 2:
       return Buffer.from(before) // the end is missing
     case 3:
-      return Buffer.concat([before, bytes.subarray(until)]) // a piece is missing
+      return Buffer.concat([before, bytes.subarray(until)]) // a chunk is missing
     case 4: {
       // an insertion
       const inserted = Buffer.from(
@@ -38,9 +38,9 @@ function damaged(prng: Prng, bytes: Buffer, other: Uint8Array): Buffer {
       return Buffer.concat([before, inserted, bytes.subarray(at)])
     }
     case 5:
-      return Buffer.concat([before, bytes.subarray(at, until), bytes.subarray(at)]) // a repeated piece
+      return Buffer.concat([before, bytes.subarray(at, until), bytes.subarray(at)]) // a repeated chunk
     case 6: {
-      // a piece of another frame
+      // a chunk of another frame
       const from = prng.below(other.length + 1)
       return Buffer.concat([before, other.subarray(from, from + prng.between(1, 60)), bytes.subarray(until)])
     }

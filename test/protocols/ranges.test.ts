@@ -72,7 +72,7 @@ function changed(plain: Plain, changes: Readonly<Record<string, unknown>>): Plai
 type Changes = Readonly<Record<string, unknown>>
 
 /**
- * Returns checks for one message: the decoder has to refuse each change passed to `refused`, and to accept each change
+ * Returns checks for one message: the decoder has to reject each change passed to `refused`, and to accept each change
  * passed to `legal`.
  */
 function table(protocol: string, message: string, decode: (bytes: Uint8Array) => unknown) {
@@ -92,7 +92,7 @@ function table(protocol: string, message: string, decode: (bytes: Uint8Array) =>
       for (const change of changes) decode(schemaEncode(type, changed(plain, change)))
     },
     /**
-     * Checks that partition ids below 2^32 are accepted and 2^32 is refused. protobufjs cannot write 2^32, so the
+     * Checks that partition ids below 2^32 are accepted and 2^32 is rejected. protobufjs cannot write 2^32, so the
      * encoded bytes are patched.
      */
     partition: (plain: Plain, path: string): void => {
@@ -329,7 +329,7 @@ suite('numbers and texts out of range', ({ test }) => {
     expect.throws(() => decodeSnapshotFrame(Buffer.from('2200', 'hex')), /unknown kind/)
   })
 
-  test('cluster: hello, refusals, foundings, map commands', () => {
+  test('cluster: hello, rejections, bootstrap messages, map commands', () => {
     const { refused, legal, partition } = table('cluster', 'ClusterFrame', decodeClusterFrame)
     const plain = (place: number): Plain => clusterPlain(clusterSamples.slice(place, place + 1))
     refused(plain(0), [

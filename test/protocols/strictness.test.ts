@@ -172,19 +172,19 @@ suite('strictness, at every field of every golden message', ({ test }) => {
     }
   })
 
-  test('a value of the wrong wire type is refused', () => {
+  test('a value of the wrong wire type is rejected', () => {
     expect.ok(refusedWhere(wrongWireType, () => true) > 200)
   })
 
-  test('a length beyond the end is refused', () => {
+  test('a length beyond the end is rejected', () => {
     expect.ok(refusedWhere(tooLong, () => true) > 200)
   })
 
-  test('a repeated singular field is refused', () => {
+  test('a repeated singular field is rejected', () => {
     expect.ok(refusedWhere(twice, ({ schema }) => !schema.repeated || isPacked(schema)) > 150)
   })
 
-  test('a missing field is refused unless the schema allows its absence', () => {
+  test('a missing field is rejected unless the schema allows its absence', () => {
     const applies = (part: Part): boolean =>
       (!part.schema.repeated || isPacked(part.schema)) &&
       !(part.schema.partOf?.name === 'kind') &&

@@ -43,7 +43,7 @@ suite('the clock', ({ test }) => {
     expect.is(clock(), 3_621_062)
   })
 
-  test('does not mistake a set wall clock for a suspension if the uptime is in whole seconds', () => {
+  test('does not mistake a set wall clock for a suspension if the uptime has a resolution of one second', () => {
     const time = { monotonic: 0, wall: 0 }
     const coarse = createClock({
       monotonicMs: () => time.monotonic,

@@ -44,7 +44,7 @@ const MIB = 1024 * 1024
 
 /** One second of collections: how long each takes, and how many KiB it moves to the old generation. */
 type Second = readonly [count: number, pauseMs: number, promotedKib: number]
-/** As measured on masters. */
+/** One second of collections as measured on masters under pipelined load. */
 const PIPELINED: Second = [25, 4, 650]
 const PLAIN: Second = [40, 0.7, 100]
 const RARE: Second = [4, 2, 650]

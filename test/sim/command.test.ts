@@ -42,7 +42,7 @@ suite('the command of the simulator', ({ test }) => {
     expect.equal([seedsOf('seed: 73'), seedsOf('seed: 73', '--seed', '5'), seedsOf('nodes: 3')], [['73'], ['5'], ['1']])
   })
 
-  test('calls the partition of the cluster map "system", as the page does', () => {
+  test('calls the partition of the cluster map "system", as the report page does', () => {
     const texts = [3, SYSTEM_PARTITION].map((partition) =>
       violationText({ invariant: 'vote-once', atUs: 1000, node: 'node1', partition, text: 'twice' })
     )
@@ -52,7 +52,7 @@ suite('the command of the simulator', ({ test }) => {
     ])
   })
 
-  test('refuses a number of nodes or operations that would have no effect', () => {
+  test('rejects a number of nodes or operations that would have no effect', () => {
     const problemOf = (args: string): string | undefined => {
       const parsed = parseArguments(args.split(' '))
       return 'problem' in parsed ? parsed.problem.split(':')[0] : undefined

@@ -37,7 +37,7 @@ suite('a copy of a node in the simulator', ({ test }) => {
     expect.ok(await world.until(() => copy.isUp, 5000))
   })
 
-  test('is named in the logs of the node that refuses it and of the original, within seconds', async () => {
+  test('is named in the logs of the node that rejects it and of the original, within seconds', async () => {
     const warnings: string[] = []
     const world = new World({
       seed: 'named copy',

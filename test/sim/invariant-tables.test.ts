@@ -8,7 +8,7 @@ import { settled } from './invariant-support.js'
 import { append } from './observer-support.js'
 
 suite('the tables behind the invariants', ({ test }) => {
-  test('runs of terms give the same answer for every index as a list of terms', () => {
+  test('runs of terms give the same result for every index as a list of terms', () => {
     for (let seed = 0; seed < 50; seed++) {
       const random = new Prng(`runs ${seed}`)
       const runs = new TermRuns()

@@ -115,7 +115,7 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
 })
 
 suite('invariants: states, violated by', ({ test }) => {
-  test('a copy that is given up before there is a newer copy', () => {
+  test('a replica that is dropped before there is a newer replica', () => {
     const script = new Script()
     script.write('node3', hard(1, 0, 0), state(0, 0, 9, 0), installing(1, 1))
     bites(script)

@@ -132,7 +132,7 @@ suite('invariants: elections, violated by', ({ test }) => {
     bites(script, 'vote-durability')
   })
 
-  test('an answer in a term that is not durable', () => {
+  test('a reply in a term that is not durable', () => {
     const script = settled()
     script.submit('node3', hard(2, 0, 2))
     script.send('node3', 'node2', vote(3, { preVote: true }))

@@ -64,7 +64,7 @@ suite('nodes that start late', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  test('are never so many that the others could not found the cluster', () => {
+  test('are never so many that the others could not bootstrap the cluster', () => {
     expect.equal([1, 2, 3, 4, 5, 6, 7, 16].map(lateMax), [0, 0, 0, 1, 1, 2, 2, 7])
   })
 

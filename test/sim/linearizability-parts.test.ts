@@ -13,7 +13,7 @@ const OPERATIONS = 64
 suite('the parts of the checker', ({ test }) => {
   test('configurations are distinguished if their hashes collide, and are still found after the table has grown', () => {
     const configurations = new Configurations(OPERATIONS, 256 * 1024 * 1024)
-    /** Adds random sets of operations, the same ones at each call. @returns how often each answer was given */
+    /** Adds random sets of operations, the same ones at each call. @returns how often each result was given */
     const walk = (): Record<string, number> => {
       const random = new Prng('configurations')
       const answers: Record<string, number> = {}

@@ -10,7 +10,7 @@ import { expect, suite } from '../harness.js'
 
 const NAMES = ['a', 'b', 'c', 'd']
 
-/** Four nodes with three copies of one partition, and an observer that checks the cluster's invariants. */
+/** Four nodes with three replicas of one partition, and an observer that checks the cluster's invariants. */
 async function four(
   seed: string,
   replaceAfterMs: number
@@ -52,8 +52,8 @@ async function outcome(text: string, seed = '1'): Promise<{ readonly violations:
   return { violations: violations.map(({ invariant, text: what }) => `${invariant}: ${what}`), notes }
 }
 
-suite('machines that are lost for good', ({ test }) => {
-  test('are at most as many as the cluster tolerates: a further loss is not carried out', async () => {
+suite('machines that are permanently lost', ({ test }) => {
+  test('are at most as many as the cluster tolerates: a further loss is not executed', async () => {
     const { notes } = await outcome(
       'tuning: {replace-after: 1h}\nduration: 4s\nexpect: {heals: false}\nsteps:\n  - {at: 1s, lose: node2}\n  - {at: 2s, lose: node3}\n  - {at: 3s, start-all: }\n'
     )

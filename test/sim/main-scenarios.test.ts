@@ -1,4 +1,4 @@
-/** One scenario for each promise. `npm run suite -- long` runs all of them. */
+/** One scenario for each guarantee. `npm run suite -- long` runs all of them. */
 import { runsAsExpected } from './scenario-runs.js'
 
 runsAsExpected('the main scenarios', '5', [

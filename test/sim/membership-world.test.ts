@@ -45,7 +45,7 @@ suite('sim: membership anomalies', ({ test }) => {
     expect.ok(blocked.anomaly?.isStalled)
   })
 
-  test('on release the held messages are sent first, then the received ones are answered in their order', () => {
+  test('on release the held messages are sent first, then the received ones are handled in their order', () => {
     const world = quietWorld({ seed: 'released', size: 4, mode: swim })
     const blocked = nodeAt(world, 0)
     world.block(blocked)
@@ -211,7 +211,7 @@ suite('sim: membership figures', ({ test }) => {
     expect.is(row({ metric: 'x', value: NaN, target: { kind: 'at most', value: 1 } }).isMet, false)
   })
 
-  test('the command prints a table that depends only on the seed, and refuses unknown arguments', () => {
+  test('the command prints a table that depends only on the seed, and rejects unknown arguments', () => {
     const run = (...args: string[]): { readonly code: number; readonly text: string; readonly log: string } => {
       let text = ''
       let log = ''

@@ -99,7 +99,7 @@ suite('an edit', ({ test }) => {
     expect.is(edited('if (x > 1) {}', edit), 'if (x >= $&1) {}')
   })
 
-  test('is refused if the text is missing or occurs twice', () => {
+  test('is rejected if the text is missing or occurs twice', () => {
     expect.throws(() => edited('if (x > 2) {}', edit), /0 times, not once/)
     expect.throws(() => edited('x > 1 || x > 1', edit), /2 times, not once/)
   })
@@ -274,7 +274,7 @@ suite('the arguments of the mutation table', ({ test }) => {
     })
   })
 
-  test('are refused if they are invalid', () => {
+  test('are rejected if they are invalid', () => {
     for (const args of [['--seeds', '0'], ['--jobs', '3'], ['--only'], ['--fast', '1'], ['--seeds', 'many']])
       expect.ok('problem' in parseArguments(args), args.join(' '))
   })

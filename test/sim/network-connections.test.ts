@@ -148,7 +148,7 @@ suite('connections of the virtual network', ({ test }) => {
     expect.equal(c.texts, ['still there'])
   })
 
-  test('a one-way cut does not affect the other direction, and its sender gives up in time', () => {
+  test('a one-way cut does not affect the other direction, and its sender times out', () => {
     const { bench, a, b } = pair({ cutNoticedUs: 300_000 })
     bench.network.cut(A, B)
     expect.ok(bench.network.isCut(A, B) && !bench.network.isCut(B, A))

@@ -70,7 +70,7 @@ suite('snapshot streams of the virtual network', ({ test }) => {
     )
   })
 
-  test('if the receiver refuses, the sender gets the reason and its source is closed', async () => {
+  test('if the receiver rejects, the sender gets the reason and its source is closed', async () => {
     const { bench, a, b } = pair()
     const sent: Sent = { errors: [], closed: 0 }
     a.transport.sendSnapshot(

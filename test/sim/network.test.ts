@@ -171,7 +171,7 @@ suite('links of the virtual network', ({ test }) => {
     expect.ok((b.first('peer-disconnected')?.atUs ?? 0) <= (a.first('peer-disconnected')?.atUs ?? 0))
   })
 
-  test('with limited bandwidth, a frame waits for large frames of its own channel, but only for a piece of those of other channels', () => {
+  test('with limited bandwidth, a frame waits for large frames of its own channel, but only for a chunk of those of other channels', () => {
     const { bench, a, b } = pair({})
     bench.network.setLink(A, B, { bandwidth: 1_000_000 })
     a.send('b', '1'.repeat(500_000), 'replication')
@@ -183,7 +183,7 @@ suite('links of the virtual network', ({ test }) => {
     expect.is(b.texts.map((text) => text[0]).join(''), '312')
   })
 
-  test('a full queue behaves as its channel requires: it drops the oldest frame, or refuses the newest, or refuses all', () => {
+  test('a full queue behaves as its channel requires: it drops the oldest frame, or rejects the newest, or rejects all', () => {
     const small = {
       frameBytesMax: 1000,
       queueBytesMax: 400,

@@ -402,10 +402,7 @@ export class Script {
     this.observer.sent(this.nowUs, from, to, 'replication', encodeReplicationFrame(messages), peerOf(to))
   }
 
-  /**
-   * Ends a turn (one pass of the node's main loop). First advances the clock by 1 s, because the observer asks for
-   * reports only at intervals.
-   */
+  /** Ends a turn. First advances the clock by 1 s, because the observer requests reports only at intervals. */
   turn(name: string, ...reports: PartitionReport[]): void {
     this.#nowUs += 1_000_000
     this.observer.turned(this.nowUs, name, () => reports)

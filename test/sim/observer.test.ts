@@ -119,7 +119,7 @@ suite('facts', ({ test }) => {
     expect.equal(script.violations, [])
   })
 
-  test('report a deposed master because of its new term, its answer to another master, or its status', () => {
+  test('report a deposed master because of its new term, its reply to another master, or its status', () => {
     const deposed = (script: Script): number => script.facts.filter(({ kind }) => kind === 'deposed').length
     for (const how of ['term', 'answer', 'report'] as const) {
       const script = new Script()
@@ -255,7 +255,7 @@ suite("the observer's own decoders", ({ test }) => {
     }
   })
 
-  test('skip messages and fields of newer versions, and refuse truncated ones', () => {
+  test('skip messages and fields of newer versions, and reject truncated ones', () => {
     const known = encodeReplicationFrame([accept(3, 4)])
     const newer = Buffer.concat([Buffer.from('0a05fa03020801', 'hex'), known])
     const terms: number[] = []
@@ -588,7 +588,7 @@ suite('describeFrame', ({ test }) => {
   })
 })
 
-suite('a whole simulation, observed', ({ test }) => {
+suite('a complete simulation, observed', ({ test }) => {
   const NAMES = ['node1', 'node2', 'node3', 'node4', 'node5']
   for (const seed of ['watched 1', 'watched 2']) {
     test(`${seed}: crashes, cuts and snapshots violate no invariant, and every kind of fact occurs`, async () => {

@@ -368,7 +368,7 @@ suite('the content of a report', ({ test }) => {
   })
 })
 
-suite('the page', ({ test }) => {
+suite('the report page', ({ test }) => {
   const HOSTILE = '</script><script>alert(1)</script><!-- <img src=x onerror="alert(2)"> & \' \u2028'
   const hostile: Recording = {
     ...EMPTY,
@@ -441,7 +441,7 @@ suite('the page', ({ test }) => {
       facts,
       violations: [{ invariant: 'vote-once', atUs: 500_001, node: 'node1', partition: 0, text: 'twice' }]
     })
-    // This imitates a browser just far enough for the script to start: whatever the script asks for exists and does
+    // This imitates a browser just far enough for the script to start: whatever the script accesses exists and does
     // nothing.
     const anything: unknown = new Proxy(function () {}, {
       get: (_, key) => (key === Symbol.toPrimitive ? () => 0 : anything),

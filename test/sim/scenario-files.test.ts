@@ -287,7 +287,7 @@ const WRONG: ReadonlyArray<{
 
 suite('reading a scenario file', ({ test }) => {
   for (const { name, text, at, says } of WRONG) {
-    test(`refuses ${name}`, () => {
+    test(`rejects ${name}`, () => {
       const problems = problemsOf(text)
       expect.is(problems.length >= 1, true, 'it was accepted')
       const found = problems.some((problem) => problem.startsWith(`${at} `) && problem.includes(says))
@@ -308,7 +308,7 @@ suite('reading a scenario file', ({ test }) => {
     )
   })
 
-  test('needs only ten lines for a whole scenario, and uses defaults for the rest', () => {
+  test('needs only ten lines for a complete scenario, and uses defaults for the rest', () => {
     const scenario = read(
       'about: Given three nodes, when the master dies, then another one takes over.\nclients: 50/s\nsteps:\n  - at: 2s\n    crash: master of 0\n  - after: 3s\n    check: {one-master: 0}\n',
       'a/b/failover.yaml'
@@ -420,18 +420,18 @@ suite('hostile scenario files', ({ test }) => {
     ['indentation', Array.from({ length: 1000 }, (_, depth) => `${' '.repeat(depth)}a:`).join('\n')]
   ]
   for (const [name, text] of deep) {
-    test(`nesting by ${name} is refused`, () => {
+    test(`nesting by ${name} is rejected`, () => {
       expect.match(problemsOf(text).join('\n'), 'nests deeper')
     })
   }
 
-  test('a file that is too large is refused without being parsed', () => {
+  test('a file that is too large is rejected without being parsed', () => {
     expect.equal(problemsOf('#'.repeat(512 * 1024 + 1)), [
       '1:1 the file has 524289 characters; at most 524288 are allowed'
     ])
   })
 
-  test('a bomb of aliases is refused', () => {
+  test('a bomb of aliases is rejected', () => {
     const bomb = Array.from(
       { length: 9 },
       (_, i) => `k${i}: &k${i} [${Array.from({ length: 10 }, () => (i === 0 ? 'x' : `*k${i - 1}`)).join(', ')}]`
@@ -448,7 +448,7 @@ suite('hostile scenario files', ({ test }) => {
     problemsOf(`a: &a x\nb: [${'*a,'.repeat(20_000)}]`)
   })
 
-  test('any text is either read or refused, without an exception', () => {
+  test('any text is either read or rejected, without an exception', () => {
     const random = new Prng('scenario fuzz')
     const texts = FILES.map(textOf)
     const bits = [

@@ -92,7 +92,7 @@ suite('simulated clusters on the real log', ({ test }) => {
     )
   })
 
-  test('are asked for with --segments beside a family, which a repeated or kept run remembers', () => {
+  test('are selected with --segments beside another profile, which a repeated or saved run remembers', () => {
     const found = jobsFor('--only --segments --scaling --seed 7')
     const job = ('jobs' in found ? found.jobs[0] : undefined)!
     expect.is(again(job), 'npm run sim -- --only --scaling --segments --seed 7')
@@ -100,7 +100,7 @@ suite('simulated clusters on the real log', ({ test }) => {
     expect.equal(read(writeScenario(scenarioOf(job))).segments, scenarioOf(job).segments)
   })
 
-  test('refuse faults that they do not simulate', () => {
+  test('reject faults that they do not simulate', () => {
     expect.equal(jobsFor('--segments --scenario sim/scenarios/lying-disk.yaml'), {
       problems: ['--segments: the disk fault "lies" is not simulated with segments']
     })

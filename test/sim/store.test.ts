@@ -7,7 +7,7 @@ import { expect, suite } from '../harness.js'
 
 const OPTIONS = { durationUs: 3_000_000, nodes: 3, operationsPerSecond: 100 }
 
-/** Each of these must happen in the test's seeds, or a workload is idle. */
+/** Events that must each occur in the test's seeds. A missing one means that a workload is idle. */
 const MUST_HAPPEN = [
   'writes: committed',
   'writes: conflict',
@@ -28,7 +28,7 @@ const MUST_HAPPEN = [
 
 suite('seeds of the store', ({ test }) => {
   test(
-    'break no promise, and keep every workload busy',
+    'violate no guarantee, and keep every workload busy',
     async () => {
       const totals = new Totals()
       for (const seed of ['1', '2']) {
@@ -78,7 +78,7 @@ suite('seeds of the store', ({ test }) => {
     { limitMs: 60_000 }
   )
 
-  test('are asked for with --store, with or without a kind', () => {
+  test('are selected with --store, with or without a kind', () => {
     const kindOf = (...args: string[]): string => {
       const parsed = parseArguments(args)
       return 'problem' in parsed ? parsed.problem : [...parsed.profiles, parsed.workload ?? []].flat().join('=')

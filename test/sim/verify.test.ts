@@ -4,7 +4,7 @@ import { runScenario } from '../../sim/run/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('the description of a linearizability violation', ({ test }) => {
-  test('contains the request, the node that it was sent to, and the answer', () => {
+  test('contains the request, the node that it was sent to, and the response', () => {
     const history = new History()
     const request = { key: 'k', through: 'node2', timeoutUs: 1, consistency: 'linearizable' } as const
     history.call({ ...request, kind: 'set', value: 'v1' }, 1500)

@@ -15,7 +15,7 @@ const TRIES_MAX = 10
 const CONNECTIONS = 2
 const PIPELINED_MAX = 32
 
-/** The requests that are sent over several connections, and a callback for their answers. */
+/** The requests that are sent over several connections, and a callback for their responses. */
 interface KeyRequests {
   /** The next key; undefined: there are no more. */
   take(): number | undefined
@@ -76,7 +76,7 @@ async function askForAll(
 
 /**
  * Sends requests over one connection until there are no more keys. If the connection closes earlier, some requests get
- * no answer.
+ * no response.
  */
 async function askThrough(base: string, { take, requestOf, answered }: KeyRequests): Promise<void> {
   const { hostname, port } = new URL(base)
@@ -110,7 +110,7 @@ async function askThrough(base: string, { take, requestOf, answered }: KeyReques
       reader.push(bytes)
       fill()
     })
-    socket.on('error', () => {}) // unanswered requests are repeated
+    socket.on('error', () => {}) // requests without a response are retried
     socket.on('close', () => {
       resolve()
     })
@@ -118,8 +118,8 @@ async function askThrough(base: string, { take, requestOf, answered }: KeyReques
 }
 
 /**
- * Retries a request, through another node each time, until it is answered. The request is not part of the measured
- * load, so a refusal or a closed connection does not count as a failure.
+ * Retries a request, through another node each time, until it is served. The request is not part of the measured load,
+ * so a rejection or a closed connection does not count as a failure.
  */
 async function answerOf(
   urls: readonly string[],

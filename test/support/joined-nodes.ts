@@ -18,8 +18,8 @@ interface JoinedNode {
 const DOORS_MAX = 2
 
 /**
- * Real nodes without a configuration file: the first founds a cluster, the others join it by its multiaddr, and the
- * cluster places all copies.
+ * Real nodes without a configuration file: the first bootstraps a cluster, the others join it by its multiaddr, and the
+ * cluster places all replicas.
  */
 export class JoinedNodes {
   readonly #directory = temporaryDirectory()
@@ -28,7 +28,7 @@ export class JoinedNodes {
   readonly #environment: Readonly<Record<string, string>>
   readonly #logLevel: 'warn' | 'info'
 
-  /** @param partitions the number of partitions with which the first node founds the cluster */
+  /** @param partitions the number of partitions with which the first node bootstraps the cluster */
   constructor(
     partitions: number,
     environment: Readonly<Record<string, string>> = {},
@@ -60,7 +60,7 @@ export class JoinedNodes {
 
   /**
    * Starts a node, and waits until the cluster has admitted it. Its `/readyz` succeeds only later, when no partition
-   * lacks copies.
+   * lacks replicas.
    */
   async start(name: string): Promise<void> {
     const doors = this.names.slice(0, DOORS_MAX).flatMap((member) => ['--join', this.#node(member).multiaddr])
@@ -92,7 +92,7 @@ export class JoinedNodes {
     this.#nodes.set(name, { process, http, multiaddr })
   }
 
-  /** Kills a node and deletes its data, as if its machine were lost for good. */
+  /** Kills a node and deletes its data, as if its machine were lost permanently. */
   async lose(name: string): Promise<void> {
     await this.#node(name).process.kill()
     rmSync(join(this.#directory, name), { recursive: true, force: true })
@@ -103,7 +103,7 @@ export class JoinedNodes {
   }
 
   /**
-   * Waits until every partition has three copies, or one on each node if there are fewer nodes, and the copies are
+   * Waits until every partition has three replicas, or one on each node if there are fewer nodes, and the replicas are
    * spread evenly over the nodes. With at least three nodes, the cluster must also tolerate the failure of one.
    */
   async settle(partitions: number, limitMs: number): Promise<void> {

@@ -54,14 +54,14 @@ export class Options {
     return this.#args.splice(0)
   }
 
-  /** Refuses all remaining arguments. */
+  /** Rejects all remaining arguments. */
   end(): void {
     const [word] = this.words()
     if (word !== undefined) throw new UsageError(`nothing is known of "${word}" here`)
   }
 }
 
-/** The allowed range of a number: by default at least 1, and whole unless `fractions`. */
+/** The allowed range of a number: by default at least 1, and an integer unless `fractions` is set. */
 interface Range {
   readonly min?: number
   readonly max?: number

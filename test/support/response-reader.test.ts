@@ -1,7 +1,7 @@
 import { expect, suite } from '../harness.js'
 import { ResponseReader } from './response-reader.js'
 
-suite('the reader of HTTP answers', ({ test }) => {
+suite('the reader of HTTP responses', ({ test }) => {
   const ANSWERS = [
     'HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 9\r\n\r\nbody\r\n\r\nx',
     'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 404 Not Found\r\ncontent-length:0\r\n\r\n',
@@ -10,7 +10,7 @@ suite('the reader of HTTP answers', ({ test }) => {
     'HTTP/1.1 503 Service Unavailable\r\nContent-Length: 2\r\n\r\nno'
   ]
 
-  test('finds every answer, however the bytes are divided', () => {
+  test('finds every response, however the bytes are divided', () => {
     const bytes = Buffer.from(ANSWERS.join(''))
     for (let size = 1; size <= bytes.length; size++) {
       const found: number[] = []
@@ -29,7 +29,7 @@ suite('the reader of HTTP answers', ({ test }) => {
     }
   })
 
-  test('reports an answer only when its last byte has arrived', () => {
+  test('reports a response only when its last byte has arrived', () => {
     for (const answer of ANSWERS) {
       let count = 0
       const reader = new ResponseReader(() => {
@@ -42,7 +42,7 @@ suite('the reader of HTTP answers', ({ test }) => {
     }
   })
 
-  test('refuses an answer without a length', () => {
+  test('rejects a response without a length', () => {
     expect.throws(() => {
       new ResponseReader(() => {}).push(Buffer.from('HTTP/1.1 200 OK\r\n\r\n'))
     }, /without a length/)

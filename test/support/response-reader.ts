@@ -1,10 +1,10 @@
-/** The limit for the head of an answer, far more than any system here sends. */
+/** The limit for the head of a response, far more than any system here sends. */
 const HEAD_BYTES_MAX = 64 * 1024
 const NOTHING: Buffer = Buffer.alloc(0)
 
 /**
- * Parses the answers on one HTTP/1.1 connection incrementally, so the bytes can arrive in pieces of any size. Only the
- * status is kept.
+ * Parses the responses on one HTTP/1.1 connection incrementally, so the bytes can arrive in chunks of any size. Only
+ * the status is kept.
  */
 export class ResponseReader {
   readonly #onAnswer: (status: number) => void
@@ -20,15 +20,16 @@ export class ResponseReader {
   #rest: Buffer = NOTHING
 
   /**
-   * @param onAnswer called with the status when the last byte of an answer has arrived
-   * @param onBody called with each piece of the body, before `onAnswer`; only for answers with a Content-Length header
+   * @param onAnswer called with the status when the last byte of a response has arrived
+   * @param onBody called with each chunk of the body, before `onAnswer`; only for responses with a Content-Length
+   * header
    */
   constructor(onAnswer: (status: number) => void, onBody: (part: Buffer) => void = () => {}) {
     this.#onAnswer = onAnswer
     this.#onBody = onBody
   }
 
-  /** Reads the next received bytes. Throws an error if an answer's body has no Content-Length and is not chunked. */
+  /** Reads the next received bytes. Throws an error if a response's body has no Content-Length and is not chunked. */
   push(received: Buffer): void {
     const bytes = this.#rest.length === 0 ? received : Buffer.concat([this.#rest, received])
     this.#rest = NOTHING
@@ -69,7 +70,7 @@ export class ResponseReader {
 
   #readHead(head: string): void {
     this.#status = Number(head.slice('HTTP/1.1 '.length, 'HTTP/1.1 200'.length))
-    if (this.#status < 200) return // an interim answer: the final one follows
+    if (this.#status < 200) return // an interim response: the final one follows
     const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1]
     if (length === undefined && this.#status !== 204 && this.#status !== 304) {
       if (!/\r\ntransfer-encoding: *chunked/i.test(head)) throw new Error(`an answer without a length: ${head}`)

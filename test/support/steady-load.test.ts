@@ -45,9 +45,9 @@ suite('the ledger of a load', ({ test }) => {
 
 suite('a steady load', ({ test }) => {
   /**
-   * Sends 50 requests to a fake node, and repeats failed ones at a second fake node. Both answer a get with the value
-   * of write `read(n)`, where n is the number of the last acknowledged write. If `first` is given, the first node
-   * returns that answer to every request instead.
+   * Sends 50 requests to a fake node, and retries failed ones at a second fake node. Both respond to a get with the
+   * value of write `read(n)`, where n is the number of the last acknowledged write. If `first` is given, the first node
+   * returns that response to every request instead.
    */
   async function phaseOf(read: (write: number) => number, first?: Answer): Promise<Phase> {
     const ledger = new Ledger(1)
@@ -80,7 +80,7 @@ suite('a steady load', ({ test }) => {
     expect.ok((await phaseOf((write) => write - 1)).wrong > 0)
   })
 
-  test('repeats a failed request at another node, and counts it', async () => {
+  test('retries a failed request at another node, and counts it', async () => {
     const { latenciesMs, failedFirst, failedTwice } = await phaseOf(
       (write) => write,
       [503, { error: { outcome: 'unchanged' } }]

@@ -10,9 +10,9 @@ export class Phase {
   readonly name: string
   readonly begunMs = performance.now()
   endMs = Infinity
-  /** The latency of each request, in ms: from its scheduled send time until its last answer. */
+  /** The latency of each request, in ms: from its scheduled send time until its last response. */
   readonly latenciesMs: number[] = []
-  /** The same, for sets only. */
+  /** Like `latenciesMs`, for sets only. */
   readonly setLatenciesMs: number[] = []
   failedFirst = 0
   failedTwice = 0
@@ -57,8 +57,8 @@ export interface SteadyLoadOptions {
 }
 
 /**
- * An open loop of sets and gets of random keys. Requests are due at a fixed rate, whether or not earlier ones were
- * answered. Each latency is measured from the time when the request was due. A closed loop would send fewer requests
+ * An open loop of sets and gets of random keys. Requests are due at a fixed rate, whether or not earlier ones have
+ * completed. Each latency is measured from the time when the request was due. A closed loop would send fewer requests
  * while the cluster is slow, and so undersample its slowest moments ("coordinated omission").
  */
 export class SteadyLoad {
@@ -83,7 +83,7 @@ export class SteadyLoad {
     return phase
   }
 
-  /** Waits for the last answers. */
+  /** Waits for the last responses. */
   async stop(): Promise<void> {
     clearTimeout(this.#timer)
     this.#endPhase()

@@ -14,7 +14,7 @@ type WrkResult = Readonly<Record<'count' | 'perSecond' | 'p50Ms' | 'p99Ms' | 'sl
 
 interface WrkOptions {
   readonly connections: number
-  /** An integer. */
+  /** The duration of the run. Must be an integer. */
   readonly seconds: number
   /** Gets wrk's process when it starts. */
   readonly onStart?: (generator: ChildProcess) => void

@@ -1,4 +1,7 @@
-/** Collections are saved while a queue moves, and restored into another number of partitions while a master dies. */
+/**
+ * Backs up collections while a queue is in use, and restores them into a different number of partitions while a master
+ * is killed.
+ */
 import { join } from 'node:path'
 import { restore } from '../../../src/client/backup/index.js'
 import { fillCollections, readCollections } from '../../client/backup/collections.js'

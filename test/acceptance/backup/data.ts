@@ -48,7 +48,7 @@ export async function fill(client: Client, count: number): Promise<void> {
   await each(groups, 16, (group) => setItems(client, group))
 }
 
-/** The sum of the hashes of lines, so their order does not matter. */
+/** An order-independent hash: the sum of the hashes of the lines. */
 class ContentHash {
   #count = 0
   #sum = 0n
@@ -63,7 +63,7 @@ class ContentHash {
   }
 }
 
-/** What `hashOf` must give for the keys of `fill`. */
+/** The expected result of `hashOf` for the keys that `fill` writes. */
 export function expectedHash(count: number): string {
   const hash = new ContentHash()
   for (let index = 0; index < count; index++) {
@@ -82,8 +82,8 @@ export async function hashOf(client: Client, isIncluded = (_line: string): boole
 }
 
 /**
- * Runs each step again and again, until the returned function is called. That gives the number of rounds, or throws the
- * first failure.
+ * Runs each step in a loop. The returned function stops the loops, and returns the number of rounds or throws the first
+ * failure.
  */
 export function keepRunning(steps: ReadonlyArray<(round: number) => Promise<unknown>>): {
   readonly roundCount: () => number

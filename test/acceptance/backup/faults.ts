@@ -20,10 +20,10 @@ import type { Meddler } from '../../client/backup/helpers.js'
 import { expectedHash, fill, hashOf, keepRunning } from './data.js'
 
 const KEY_COUNT = 40_000
-/** More than fit into two pages. */
+/** Enough accounts to fill more than two export pages. */
 const ACCOUNT_COUNT = 5000
 const BALANCE = 100
-/** Of about 20 requests that restore `KEY_COUNT` keys, after three that ask for the time or set the mark. */
+/** The fault is injected after this many block requests, of about 20 that restore `KEY_COUNT` keys. */
 const PASSED_REQUEST_COUNT = 6
 const accountOf = (index: number): string => `{bank}${String(index % ACCOUNT_COUNT).padStart(4, '0')}`
 
@@ -36,8 +36,8 @@ const ROWS = [0, 1, 2, 3].map((quarter) =>
 )
 
 /**
- * Transfers keep the sum of the accounts. Each row is raised key by key, so at any moment no key is ahead of one before
- * it.
+ * Transfers preserve the sum of the accounts. Each row is incremented key by key, so at any moment no key is ahead of
+ * one before it.
  */
 const writersOf = (client: Client): Array<(round: number) => Promise<unknown>> => [
   (round) =>
@@ -120,10 +120,10 @@ export function backUpThroughFaults(): Promise<string> {
     const acknowledged = await lastRounds()
     const killed = async (index: number): Promise<void> => {
       await cluster.kill(index)
-      await client.get(0, 'anything') // there is a master again
+      await client.get(0, 'anything') // waits for a new master
       await cluster.revive(index)
     }
-    // The backup asks node2, whose replica holds the export. The master is node1.
+    // The backup connects to node2, whose replica holds the export. The master is node1.
     const faults: Array<(path: string) => Promise<unknown>> = [
       async () => {
         await killed(await cluster.masterOf(0))
@@ -135,7 +135,7 @@ export function backUpThroughFaults(): Promise<string> {
         await cluster.kill(await holderOf(cluster, asked))
       }
     ]
-    // Pages are read side by side, but the faults come one after the other.
+    // Pages are read concurrently, but the faults are injected sequentially.
     let lastFault: Promise<unknown> = Promise.resolve()
     const meddler: Meddler = async (request, send) => {
       if (!isLaterPage(request)) return await send()
@@ -161,7 +161,7 @@ export function backUpThroughFaults(): Promise<string> {
   })
 }
 
-/** A proxy holds up the restore's later blocks, so that it cannot end before it is killed. */
+/** A proxy stalls the restore's later blocks, so that the restore cannot finish before it is killed. */
 async function killARestore(path: string, url: string): Promise<void> {
   let requestCount = 0
   const proxy = createServer((request, response) => {

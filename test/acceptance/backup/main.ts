@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- backup`: what docs/how-to/backup.md promises, with real processes. Linux only, for the memory. The
- * last line is `N passed, N failed`.
+ * `npm run suite -- backup`: tests the guarantees of docs/how-to/backup.md with real processes. Linux only, because of
+ * the memory measurements. The last line is `N passed, N failed`.
  */
 import { Options, UsageError } from '../../support/options.js'
 import { restoreCollections } from './collections.js'

@@ -9,18 +9,18 @@ import { expectedHash, fill, hashOf, keepRunning, setItems } from './data.js'
 const MIB = 1024 * 1024
 const SAMPLE_EVERY_MS = 50
 /**
- * The most that a process may have at any time, and the most by which its peak in the last third of a command may
- * exceed its peak before, in MiB.
+ * Memory limits per process, in MiB. `growthMib` limits how far the peak in the last third of a command may exceed the
+ * earlier peak.
  */
 const LIMITS = { commandMib: 200, nodeMib: 500, growthMib: 48 }
 /**
- * With fewer keys, a command is over before the heap and the caches have reached their sizes, so growth says nothing.
+ * With fewer keys, a command finishes before the heap and the caches have warmed up, so memory growth is not checked.
  */
 const GROWTH_KEYS_MIN = 500_000
 
 /**
- * The memory that a process has for itself, in MiB. LevelDB's mapped files are left out: they are the kernel's cache. 0
- * if it has ended.
+ * A process's anonymous memory in MiB, or 0 if it has exited. LevelDB's mapped files are excluded, because they are
+ * page cache.
  */
 function memoryOf(pid: number): number {
   try {
@@ -68,7 +68,7 @@ async function measured(args: readonly string[], cluster: Cluster | undefined, k
   return `${seconds} s`
 }
 
-/** Three nodes with four partitions are saved under load, and restored into four nodes with sixteen. */
+/** Three nodes with four partitions are backed up under load, and restored into four nodes with sixteen. */
 export async function backUpManyKeys(keyCount: number): Promise<string> {
   if (process.platform !== 'linux')
     throw new Error('this check reads the memory of processes from /proc, so it needs Linux')
@@ -82,7 +82,7 @@ export async function backUpManyKeys(keyCount: number): Promise<string> {
   const client = source.client()
   try {
     await fill(client, keyCount)
-    // The load writes the items again as they are, so their hash is known, and it sets and deletes keys of its own.
+    // The load rewrites the items unchanged, so their hash stays known. It also sets and deletes keys of its own.
     const load = keepRunning(
       [0, 1, 2, 3].flatMap((writer) => [
         (round: number) => setItems(client, [(round * 7919 + writer) % keyCount]),

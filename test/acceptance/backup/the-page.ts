@@ -5,8 +5,8 @@ import { expect } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
 /**
- * Runs the first block of docs/how-to/backup.md in a shell, against a node that speaks TLS. Then a reader that is slow,
- * and one that ends early.
+ * Runs the first block of docs/how-to/backup.md in a shell, against a node that speaks TLS. Then tests a slow reader,
+ * and one that exits early.
  */
 export async function followThePage(): Promise<string> {
   const cwd = temporaryDirectory()

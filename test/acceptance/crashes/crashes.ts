@@ -1,6 +1,6 @@
 /**
- * Kills all nodes under load, again and again. The page cache survives that: what a power failure does is tested in the
- * simulator.
+ * Repeatedly kills all nodes under load. The page cache survives a kill, so power failures are tested in the simulator
+ * instead.
  */
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -22,7 +22,7 @@ const HOT_SIZES = [100, 100, 4095, 4096, 20_000, 65_536, 200_000]
 const WRITERS = 48
 /** The load lasts for a random time in this range, so that kills fall before and after the state is stored. */
 const LOAD_MS = { min: 200, max: 3000 } as const
-/** After every so many crashes, the nodes are also killed while they start. */
+/** After every Nth crash, the nodes are also killed during startup. */
 const INTERRUPTED_EVERY = 5
 
 export interface CrashPlan {
@@ -32,7 +32,10 @@ export interface CrashPlan {
   readonly readyMsMax: number
 }
 
-/** Values are random to their end, so that the bytes of one write cannot pass for those of another. */
+/**
+ * A ledger with values of mixed sizes. Values are random throughout, so that the bytes of one write cannot be mistaken
+ * for another's.
+ */
 class MixedLedger extends Ledger {
   override valueOf(key: number, write: number): string {
     const bytes = key < HOT_KEYS ? (HOT_SIZES[write % HOT_SIZES.length] ?? 0) : VALUE_BYTES
@@ -42,7 +45,7 @@ class MixedLedger extends Ledger {
 
 /**
  * After each crash, reads the hot keys and all that were written since the crash before; after the last one, all keys.
- * @returns the problems
+ * @returns the violations found
  */
 export async function crash(
   { times, keyCount, readyMsMax }: CrashPlan,

@@ -112,7 +112,7 @@ export class ThreeNodes {
   }
 }
 
-/** The number of partitions for which a node reports itself as the master; 0 if it does not answer yet. */
+/** The number of partitions for which a node reports itself as the master; 0 if it does not respond yet. */
 async function masterCount(base: string): Promise<number> {
   try {
     return ((await json(base, '/status')) as { partitions: { masters: number } }).partitions.masters

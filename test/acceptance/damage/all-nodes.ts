@@ -4,12 +4,15 @@ import { damageValue, pick } from './files.js'
 import { insist } from './keys.js'
 import type { Round } from './rounds.js'
 
-/** Damages large values on all three nodes. Some keep one good copy or two, and in most rounds some keep none. */
+/**
+ * Corrupts large values on all three nodes. Some values stay intact on one or two replicas, and in most rounds some
+ * stay intact on none.
+ */
 export async function damageAllNodes({ trio, keys, random, describe }: Round): Promise<string> {
   const { members } = trio
   const state = pick(random, ['stopped', 'running'] as const)
   for (let count = 0; count < 20; count++) await keys.write()
-  for (const member of members) await keys.verifyCopy(member) // all have the newest values
+  for (const member of members) await keys.verifyCopy(member) // all replicas have caught up
   const victims = random.shuffle(keys.large)
   const doomed = victims.splice(0, random.below(3))
   const doomedKeys = doomed.map(([key]) => key)
@@ -17,7 +20,7 @@ export async function damageAllNodes({ trio, keys, random, describe }: Round): P
 
   if (state === 'stopped') await Promise.all(members.map((member) => member.stop()))
   for (const [at, member] of members.entries()) {
-    // One value is damaged only here, and three everywhere but here.
+    // One value is corrupted only on this node, and three on all other nodes.
     const [own, ...shared] = victims.slice(4 * at, 4 * at + 4)
     for (const [, value] of own === undefined ? doomed : [own, ...doomed]) damageValue(member.directory, value, random)
     for (const [, value] of shared) for (const other of trio.others(member)) damageValue(other.directory, value, random)
@@ -30,7 +33,7 @@ export async function damageAllNodes({ trio, keys, random, describe }: Round): P
   const scrub = await keys.during(() => trio.command(pick(random, members), 'scrub', '--json'), doomedKeys)
   const result = JSON.parse(scrub.out || '{}') as Partial<ScrubResult>
   const lost = (result.lost ?? []).map(({ key = '' }) => key)
-  // A running node may still have a good copy in its memory.
+  // A running node may still have the intact value in memory.
   const isListRight =
     lost.every((key) => doomedKeys.includes(key)) && (state === 'running' || lost.length === doomed.length)
   if (!isListRight || result.damaged?.length !== 0 || scrub.code !== (lost.length === 0 ? 0 : 1))

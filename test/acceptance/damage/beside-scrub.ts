@@ -1,7 +1,7 @@
 /**
- * The rate of sets in a cluster whose background scrub is at work, against that in a cluster without one. The speed of
- * a shared machine changes by a quarter within seconds, so the two take turns several times a second, and all
- * processes of the other are suspended meanwhile. The scrub goes by the clock, so it gets twice its usual share.
+ * Compares the set rates of two clusters, with and without a background scrub. The speed of a shared machine changes by
+ * a quarter within seconds, so the two take turns several times a second, and all processes of the other are suspended
+ * meanwhile. The scrub is throttled by wall-clock time, so it gets twice its usual share.
  */
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,7 +12,7 @@ import { showProgress } from './rounds.js'
 import { Trio } from './trio.js'
 
 const SHARE_MIN = 0.95
-/** The first round begins one period after the founding, and takes longer than the measurement. */
+/** The scrub period. The first scrub begins one period after bootstrap, and outlasts the measurement. */
 const PERIOD_MS = 15_000
 const MEASURED_MS = 20_000
 const SLICE_MS = 200
@@ -70,7 +70,7 @@ async function measure(scrubbing: Trio, plain: Trio): Promise<Sample[]> {
   return ranMs.map((ms, at) => [(after[at] ?? 0) - (before[at] ?? 0), ms])
 }
 
-/** Two clusters of one build differ, so each pair of them counts as one measurement. */
+/** Even clusters of the same build differ in speed, so each pair of clusters counts as one sample. */
 export async function setsBesideScrub(pairCount: number): Promise<string> {
   const tuning = (periodMs: number): string => `tuning: { scrub_interval_ms: ${periodMs} }\n`
   const [busy, idle]: [Sample[], Sample[]] = [[], []]

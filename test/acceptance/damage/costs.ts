@@ -1,4 +1,4 @@
-/** What repairs and scrubs cost. */
+/** Measures the cost of repairs and scrubs. */
 import { Prng } from '../../../src/base/index.js'
 import { sizeText, tableText } from '../../../src/cli/output/text.js'
 import { each } from '../../process/processes.js'
@@ -9,11 +9,11 @@ import { showProgress } from './rounds.js'
 import { Trio } from './trio.js'
 
 const LARGE_COUNT = 1000
-/** So that LevelDB's tables hold mostly values, as those of a real node do. */
+/** Small values per MB of large ones, so that LevelDB's tables hold mostly values, as in production. */
 const SMALL_PER_MEGABYTE = 100
 const SHARE_MAX = 0.01
 
-/** Writes large values of so many MB in all, and a hundredth of that in small ones. @returns the first value */
+/** Writes `megabytes` MB of large values, plus 1 % of that in small ones. @returns the first value */
 export async function fill({ members }: Trio, megabytes: number): Promise<string> {
   const bytes = Math.min(1_000_000, Math.max(20_000, (megabytes * 1_000_000) / LARGE_COUNT))
   const count = Math.ceil((megabytes * 1_000_000) / bytes)
@@ -35,7 +35,8 @@ export async function fill({ members }: Trio, megabytes: number): Promise<string
 }
 
 /**
- * Measures the bytes that a slave receives for one wrong bit, with its start and a scrub, against those for a new copy.
+ * Compares the bytes that a slave receives to repair one flipped bit (including its startup and a scrub) with those for
+ * a full resync.
  */
 export const repairCost = (seed: number, megabytes: number, trials: number): Promise<string> =>
   Trio.with(1, async (trio) => {

@@ -14,7 +14,7 @@ import {
 import { basename, join } from 'node:path'
 import type { Prng } from '../../../src/base/index.js'
 
-/** Each kind of file: its paths, and its weight in the draw. The first that matches counts. */
+/** The path pattern and sampling weight of each kind of file. The first match wins. */
 const FILE_KINDS = {
   segment: [/^log\//, 8],
   'LevelDB table': [/^db\/.*\.ldb$/, 5],
@@ -33,7 +33,7 @@ const ZEROED_BYTES_MAX = 64 * 1024
 const KEPT_BYTES_MAX = 32 * 1024 * 1024
 
 export interface DataFile {
-  /** Within the data directory. */
+  /** The path relative to the data directory. */
   readonly name: string
   readonly path: string
   readonly kind: FileKind
@@ -114,7 +114,7 @@ export function damageAnyFile(directory: string, older: Versions, random: Prng):
 }
 
 /**
- * Damages a segment that has ended, at one of these values.
+ * Damages a sealed segment, at one of these values.
  * @returns undefined if no such segment has one
  */
 export function damageOldSegment(

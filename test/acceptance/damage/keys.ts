@@ -8,7 +8,7 @@ import type { Member } from './trio.js'
 
 const KEY_COUNT = 160
 const COUNTER_COUNT = 8
-/** A quarter of the values are large, which makes 3 MB in all. The writes of a few rounds fill a segment. */
+/** A quarter of the values are large, 3 MB in total. The writes of a few rounds fill a segment. */
 const LARGE_BYTES_MAX = 160_000
 /** Values that are never overwritten. They fill a segment, so each node has an old one that stays in use. */
 const COLD = { count: 9, bytes: 1_000_000 }
@@ -16,10 +16,10 @@ const COLD = { count: 9, bytes: 1_000_000 }
 const TTL = 86_400
 const WRITE_EVERY_MS = 100
 
-/** Random to its end, so that a part of it is found in the files only where this value is. */
+/** The text is random throughout, so that any substring locates this value in the files. */
 export const randomText = (bytes: number): string => randomBytes(bytes).toString('base64url').slice(0, bytes)
 
-/** Sends a request to the nodes in turn until one answers it with success, or with an error that is final. */
+/** Sends a request to the nodes in turn until one responds with success or a non-retryable error. */
 export async function insist(
   through: readonly Member[],
   method: string,
@@ -38,7 +38,10 @@ export async function insist(
   return answer as HttpAnswer
 }
 
-/** Writes keys, and knows what each must have. A write is repeated until it is acknowledged, so none stays in doubt. */
+/**
+ * Writes keys and tracks their expected values. Each write is retried until it is acknowledged, so no outcome stays
+ * unknown.
+ */
 export class Keys {
   readonly #members: readonly Member[]
   readonly #random: Prng
@@ -81,14 +84,14 @@ export class Keys {
     this.#expected.set(key, { value: undefined, expires: false })
   }
 
-  /** One write. Sums and changes of expiry read the old record on every replica. */
+  /** Performs one random write. Increments and expiry changes read the old record on every replica. */
   async write(spared: readonly string[] = []): Promise<void> {
     const key = `key-${this.#random.below(KEY_COUNT)}`
     const value = this.#expected.get(key)?.value
     const kind = this.#random.below(10)
     if (spared.includes(key)) return
     if (kind === 0) return this.delete(key)
-    if (kind === 1) return this.#operate({ op: 'set', key: `brief-${key}`, value: 'v', ttl: 1 }) // for the reaper
+    if (kind === 1) return this.#operate({ op: 'set', key: `brief-${key}`, value: 'v', ttl: 1 }) // exercises the expiry reaper
     if (kind === 2) {
       await this.#operate({ op: 'expire', key, ttl: TTL })
       this.#expected.set(key, { value, expires: value !== undefined })
@@ -111,7 +114,7 @@ export class Keys {
     return result.value
   }
 
-  /** @throws if a key is not as it was acknowledged when it is read through this node */
+  /** @throws if a key read through this node differs from its last acknowledged write */
   async verify(through: Member, except: readonly string[] = []): Promise<void> {
     const keys = [...this.#expected.keys()].filter((key) => !except.includes(key))
     await each(keys, 8, async (key) => {
@@ -120,7 +123,9 @@ export class Keys {
     })
   }
 
-  /** The same for the node's own copy, which may be behind for a moment. Its reads must not meet any damage. */
+  /**
+   * Like `verify`, but reads the node's local replica, which may lag briefly. The reads must not hit any corruption.
+   */
   async verifyCopy(member: Member): Promise<void> {
     const before = await member.counts()
     await each([...this.#expected.keys()], 8, (key) =>

@@ -4,7 +4,9 @@ import type { Exit, Member } from './trio.js'
 
 const NO_COUNTS = { repaired: 0, corrected: 0, copies: 0 }
 
-/** The costliest thing that healing took. A node that runs on without a trace was hit where nothing is in use. */
+/**
+ * Names the most expensive recovery step that was needed. If the node noticed nothing, the corruption hit unused bytes.
+ */
 export async function outcomeOf(member: Member, exits: readonly Exit[], before = NO_COUNTS): Promise<string> {
   if (exits.includes('crash')) return 'crash'
   if (exits.includes('remedy')) return 'new node'
@@ -15,11 +17,14 @@ export async function outcomeOf(member: Member, exits: readonly Exit[], before =
   return exits.length > 0 ? 'restart' : 'no loss'
 }
 
-/** Damages any file of one node, which is stopped, killed or running. `later` in an outcome: only at the next start. */
+/**
+ * Damages any file of one node, which is stopped, killed or running. `later` marks an outcome that occurred only at the
+ * next start.
+ */
 export async function damageOneNode({ trio, keys, random, describe }: Round): Promise<string> {
   const member = pick(random, trio.members)
   const state = pick(random, ['stopped', 'killed', 'running'] as const)
-  // A node stops at most other files, so half of the rounds are for the values that it has to fetch.
+  // Corruption in most other files stops a node, so half of the rounds target values that it must fetch from peers.
   const isAtValues = random.chance(1, 2)
   const older = isAtValues ? new Map<string, Buffer>() : versionsOf(member.directory)
   for (let count = 0; count < 20; count++) await keys.write()

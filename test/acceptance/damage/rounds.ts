@@ -14,7 +14,7 @@ export interface Round {
   readonly trio: Trio
   readonly keys: Keys
   readonly random: Prng
-  /** Says what was damaged: its row in the table, and the details. */
+  /** Records what was damaged: its row in the table, and the details. */
   readonly describe: (row: string, details: string) => void
 }
 
@@ -35,8 +35,8 @@ function outcomeTable(results: ReadonlyArray<readonly [row: string, outcome: str
 }
 
 /**
- * Plays rounds on one cluster, and prints the table of their outcomes. After a round has failed, the rest get a new
- * cluster. The seed repeats the draws, but not the timing, and so not the contents of the files.
+ * Runs rounds on one cluster, and prints the table of their outcomes. After a round has failed, the rest get a new
+ * cluster. The seed reproduces the random choices, but not the timing, and so not the contents of the files.
  * @param play returns the outcome, or throws
  */
 export async function playRounds(

@@ -3,17 +3,17 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ask, eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../../process/processes.js'
 
-/** For each step of healing, in ms. A new copy of a gigabyte fits into it. */
+/** The timeout for each recovery step, in ms. Long enough to resync a gigabyte. */
 const LIMIT_MS = 120_000
 const POLL_MS = 200
-/** A node that ends more often than this while it heals does not heal. */
+/** Recovery counts as failed if a node exits more often than this. */
 const EXITS_MAX = 3
 const REMEDY = 'move the data directory away'
 
-/** How a process ended by itself: it said to start it as a new node, it said something else, or a signal ended it. */
+/** Why a process exited by itself: with the advice to start it as a new node, with another error, or by a signal. */
 export type Exit = 'remedy' | 'error' | 'crash'
 
-/** One node, with all its processes. */
+/** One node, across restarts of its process. */
 export class Member {
   readonly name: string
   readonly port: number
@@ -43,8 +43,8 @@ export class Member {
   }
 
   /**
-   * Since its process started: the damaged records that it has found and repaired, the bits that it has corrected in
-   * tables, and the copies that it got.
+   * Counters since the process started: corrupt records found and repaired, bits corrected in tables, and snapshots
+   * received.
    */
   async counts(): Promise<{
     found: number
@@ -77,7 +77,7 @@ export class Member {
   }
 }
 
-/** Three nodes with a copy of every partition each. node1 is the preferred master. */
+/** Three nodes with a replica of every partition each. node1 is the preferred master. */
 export class Trio {
   readonly members: readonly [Member, Member, Member]
   readonly #root = temporaryDirectory()
@@ -126,7 +126,7 @@ ${more}`
   }
 
   /**
-   * Waits until every node gives the verdict for which `gokeydb check` prints "All is well", or until `unless` holds.
+   * Waits until every node reports the status for which `gokeydb check` prints "All is well", or until `unless` holds.
    */
   async untilWell(unless = (): boolean => false): Promise<void> {
     const isWell = async (): Promise<boolean> => {
@@ -143,9 +143,9 @@ ${more}`
   }
 
   /**
-   * Scrubs until all is well. If the damaged node ends meanwhile, it is started again, as a service manager would, and
-   * on an empty directory if it has said so.
-   * @returns how its processes ended
+   * Scrubs until the cluster is healthy. If the damaged node exits meanwhile, it is restarted as by a service manager,
+   * on an empty directory if its error message advises that.
+   * @returns the reason for each exit
    */
   async heal(damaged: Member): Promise<Exit[]> {
     const exits: Exit[] = []
@@ -156,7 +156,7 @@ ${more}`
       if (!hasEnded()) {
         const { code, out, err } = await this.command(through, 'scrub')
         const health = code === 0 ? undefined : await json(damaged.url, '/v1/health').catch(() => undefined)
-        // It runs, but says that it has to be replaced.
+        // The node is running, but reports that it must be replaced.
         if (JSON.stringify(health ?? '').includes('records_damaged')) {
           exits.push('remedy')
           await this.replace(damaged)

@@ -7,7 +7,7 @@ import { Counting } from '../embedded/counting.js'
 import type { Note } from '../embedded/counting.js'
 
 export const INSTANCE_COUNT = 3
-/** The pause between two increments of a counter by one instance, in ms. It bounds the record of a long run. */
+/** The pause between two increments of a counter by one instance, in ms. It limits the call log of a long run. */
 const PAUSE_MS = 200
 /** Enough for a busy machine, but less than the five minutes after which replicas are rebuilt anyway. */
 const READY_MS_MAX = 240_000
@@ -26,7 +26,7 @@ export interface Instance {
   readonly url: string
   notes(): readonly Note[]
   stopCounting(): Promise<void>
-  /** Stops it as `stopMode` says, and resolves when it has exited. */
+  /** Stops the process according to `stopMode`, and resolves when it has exited. */
   stop(): Promise<void>
   kill(): Promise<void>
 }
@@ -41,7 +41,7 @@ export async function startCommand({ port, p2pPort, join, stopMode }: InstanceOp
       ...join.map((address) => `--join=${address}`),
       ...(stopMode === 'leave' ? ['--leave'] : [])
     ],
-    // The fixture would turn the default off.
+    // Restores the default drain time, which the fixture would set to 0.
     { GOKEYDB_NETWORK_DRAIN: `${SETTINGS['network.drain'].default}ms` }
   )
   const { http: url } = await node.listening()

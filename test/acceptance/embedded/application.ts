@@ -1,6 +1,6 @@
 /**
- * An application with a node inside, which `applications.ts` forks. It counts when it is told to, and writes down each
- * call before it makes it and as soon as it has its answer, so that the record survives a SIGKILL.
+ * An application with an embedded node, forked by `applications.ts`. It increments counters on command. Each call is
+ * logged to a file before it starts and when it completes, so that the history survives a SIGKILL.
  */
 import { openSync, writeSync } from 'node:fs'
 import { open } from '../../../src/index.js'

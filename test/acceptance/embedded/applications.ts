@@ -1,4 +1,4 @@
-/** Three applications that are a cluster, each in a process of its own. */
+/** Three applications that form a cluster, each in a process of its own. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -15,7 +15,7 @@ import { samplesOf, sumOf } from './metrics.js'
 
 const PARTITION_COUNT = 4
 const BLOCK_MS = 5000
-/** The record of about 500 increments. */
+/** The size of the call log for about 500 increments. */
 const ROUND_BYTES = 64 * 1024
 
 export class Application {
@@ -45,7 +45,7 @@ export class Application {
     await this.#done()
   }
 
-  /** Waits until it has made some hundred more increments. */
+  /** Waits until the application has made a few hundred more increments. */
   async progress(): Promise<void> {
     const sizeBytes = statSync(this.#recordPath).size + ROUND_BYTES
     await eventually(`${this.#options.name} counts`, () => statSync(this.#recordPath).size >= sizeBytes)
@@ -136,7 +136,7 @@ export const countThroughBlock = (): Promise<string> =>
     // The elections include those of the system partition, which has no term among the metrics.
     const terms = (): Promise<string[][]> =>
       Promise.all(applications.map(({ url }) => samplesOf(url, /^gokeydb_(partition_term|elections_won_total)/)))
-    // A new cluster hands masterships over by itself, until they are spread evenly.
+    // A new cluster transfers leadership by itself until the masters are balanced.
     const isEven = (counts: number[]): boolean => Math.max(...counts) - Math.min(...counts) <= 1
     const hasPreferredMasters = async ({ url }: Application): Promise<boolean> => {
       const { partitions } = (await json(url, '/v1/partitions')) as { partitions: Array<Record<string, unknown>> }
@@ -166,7 +166,7 @@ export const countThroughBlock = (): Promise<string> =>
     expect.equal(changed, [], `masters have changed: ${changed.join(', ')}; before: ${before.join('; ')}`)
     expectNoFailure(notes)
     const slowestMs = slowestMsOf(notes)
-    // A busy machine may miss the aim of a second. A request that has waited for the block is a fault on any.
+    // A busy machine may miss the target of one second, but no request may ever wait for the blocked event loop.
     expect.ok(slowestMs < BLOCK_MS / 2, `a request of the others took ${slowestMs} ms`)
     return `it was the master of ${Math.max(...counts)} partitions; the slowest request of the others took ${slowestMs} ms (the aim is below 1000)`
   })

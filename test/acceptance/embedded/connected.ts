@@ -1,4 +1,4 @@
-/** `connect` on three nodes that are programs of their own. */
+/** Tests `connect` against three standalone node processes. */
 import { subscribe } from 'node:diagnostics_channel'
 import type { Socket } from 'node:net'
 import { connect } from '../../../src/index.js'
@@ -12,7 +12,7 @@ import { sumOf } from './metrics.js'
 
 const WRITES_PER_SECOND = 2000
 const SOAK_KEY_COUNT = 100_000
-/** Five seconds of writes. With more of them unanswered, the cluster does not keep up. */
+/** Five seconds of writes. If more are pending, the cluster does not keep up. */
 const PENDING_COUNT_MAX = 5 * WRITES_PER_SECOND
 const BAR_WIDTH = 24
 
@@ -33,7 +33,7 @@ export const countThroughOneAddress = (): Promise<string> =>
         await fault()
         await progress()
       } finally {
-        // Before the repair, so that every pending call has to find another node.
+        // Stop before the fault is repaired, so that every pending call has to fail over to another node.
         await counting.stop()
         await db.close()
       }
@@ -47,14 +47,14 @@ export const countThroughOneAddress = (): Promise<string> =>
     )
     const stopMs = await through(signal('SIGSTOP'), signal('SIGCONT'))
     expectNoFailure(notes)
-    // Through the node that was frozen, which now finds the old requests in its sockets.
+    // Read through the node that was frozen, which now finds the old requests in its sockets.
     const db = await connect(cluster.urls[0]!)
     const figures = await expectExactlyOnce(db, notes)
     await db.close()
     return `the slowest call took ${killMs} ms with SIGKILL and ${stopMs} ms with SIGSTOP; ${figures}`
   })
 
-/** The load is an open loop: each write is made at its time, however many are unanswered. */
+/** The load is an open loop: each write is made on schedule, however many are pending. */
 export const writeSteadily = (minutes: number): Promise<string> =>
   withCluster(4, async (cluster) => {
     const ofNodes = (pattern: RegExp): Promise<number[]> => Promise.all(cluster.urls.map((url) => sumOf(url, pattern)))
@@ -63,7 +63,7 @@ export const writeSteadily = (minutes: number): Promise<string> =>
     const memory = async (): Promise<string> =>
       `${(await ofNodes(/^process_resident_memory_bytes/)).map((bytes) => Math.round(bytes / 2 ** 20)).join(', ')} MiB`
     const failures: string[] = []
-    // The metrics miss a transaction that is refused inside an answer with the status 200, so the sockets are read too.
+    // The metrics miss a transaction that is rejected inside a 200 response, so the sockets are read too.
     let hasSeenAnswers = false
     subscribe('net.client.socket', (message) => {
       let text = ''

@@ -1,4 +1,4 @@
-/** A load of increments, and the proof that each has counted once. */
+/** An increment workload, and the check that each increment was applied exactly once. */
 import type { Database, GoKeyDbError } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { pause } from '../../waiting.js'
@@ -6,7 +6,7 @@ import { pause } from '../../waiting.js'
 /** Enough keys that every partition has some, so that each lost master is one that the load needs. */
 const KEYS = Array.from({ length: 16 }, (_, index) => `counter:${index}`)
 
-/** What became of a call. `atMs` is the time of day, which all processes share. */
+/** An event in the history of a call. `atMs` is wall-clock time, which all processes share. */
 export type Note = { readonly key: string } & (
   | { readonly kind: 'sent' }
   | { readonly kind: 'acknowledged'; readonly sum: number; readonly tookMs: number; readonly atMs: number }
@@ -59,7 +59,7 @@ export const slowestMsOf = (notes: readonly Note[]): number =>
 /**
  * Fails unless the acknowledged sums of each key differ, and its value lies between the number of acknowledged
  * increments and that plus those with an unknown outcome.
- * @returns the figures
+ * @returns a summary of the counts
  */
 export async function expectExactlyOnce(db: Database, notes: readonly Note[]): Promise<string> {
   const total = { acknowledged: 0, unknown: 0, value: 0, pauseMs: 0 }

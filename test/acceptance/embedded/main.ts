@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- embedded`: what `open` and `connect` promise, with real processes that are killed, frozen and
- * blocked meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
+ * `npm run suite -- embedded`: tests the guarantees of `open` and `connect` with real processes that are killed, frozen
+ * and blocked meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
 import { Options } from '../../support/options.js'
 import { runChecks } from '../checks.js'

@@ -17,7 +17,7 @@ const flat: Interval = {
 const judged = (change: (at: number) => Partial<Interval>): string =>
   problemsOf(Array.from({ length: 8 }, (_, at) => ({ ...flat, ...change(at) }))).join()
 
-suite('the verdict on a long run of sets', ({ test }) => {
+suite('the evaluation of a long run of sets', ({ test }) => {
   test('allows growth only at the start', () => {
     expect.is(
       judged((at) => (at < 2 ? { diskMib: 10 } : {})),

@@ -9,7 +9,7 @@ import { median } from '../../support/statistics.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
 import { directoryMib, proportionalMib, stolenSeconds } from '../../support/usage.js'
 
-/** What is measured in each interval, with the heading of its column. Disk and memory are those of the largest node. */
+/** The column heading of each per-interval measurement. Disk and memory are those of the largest node. */
 const HEADINGS = {
   perSecond: 'per s',
   p50Ms: 'p50 ms',
@@ -25,8 +25,8 @@ const HEADINGS = {
 export type Interval = Readonly<Record<keyof typeof HEADINGS, number>>
 
 /**
- * By what share a median may rise from the second quarter of a run to the last. In the first quarter, logs and caches
- * are still filling.
+ * The fraction by which a median may rise from the second quarter of a run to the last. In the first quarter, logs and
+ * caches are still filling.
  */
 const RISES_MAX = [
   ['diskMib', 0.15],

@@ -32,7 +32,10 @@ async function withNodes<Result>(
 const readiness = async (node: NodeProcess): Promise<string> =>
   (await ask((await node.listening()).http, 'GET', '/readyz?verbose')).body
 
-/** Waits until all are ready, and checks that they are in one cluster, which is founded `foundingCount` times. */
+/**
+ * Waits until all nodes are ready, and checks that they are in one cluster, which was bootstrapped `foundingCount`
+ * times.
+ */
 async function expectOneCluster(nodes: readonly NodeProcess[], foundingCount: number): Promise<void> {
   await Promise.all(nodes.map((node) => node.ready()))
   const ids = await Promise.all(nodes.map(async (node) => /cluster ([0-9a-f]{32})/.exec(await readiness(node))?.[1]))

@@ -1,4 +1,7 @@
-/** A real Redis and a real etcd arrive equal, while a master is killed. Both sides are read by clients of the tests. */
+/**
+ * Checks that imports from a real Redis and a real etcd match their source, although a master is killed. Both sides are
+ * read with the tests' own clients.
+ */
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, request as forward } from 'node:http'
@@ -14,10 +17,10 @@ import { base64, putAll, startEtcd, startRedis } from './servers.js'
 const GROUP_COUNT = 100
 const MIB = 1024 * 1024
 const LEASE_COUNT = 200
-/** etcd tells whole seconds, both to the import and to this check. */
+/** etcd reports TTLs rounded to seconds, both to the import and to this check. */
 const LEASE_ERROR_MS_MAX = 3000
 
-/** By database and key. */
+/** The hash and expiry of each value, by database and key. */
 type Contents = Map<string, { readonly hash: string; readonly expiresAtMs: number | undefined }>
 
 const hashOf = (latin1: string): string => createHash('md5').update(latin1, 'latin1').digest('hex')
@@ -42,8 +45,8 @@ const groupsOf = (count: number): number[][] =>
   )
 
 /**
- * Runs the command through a proxy before a node that is no master. When the first blocks are acknowledged, the proxy
- * kills the master and drops that answer. So the import is under way, and has to repeat blocks that were applied.
+ * Runs the command through a proxy in front of a slave. When the first blocks are acknowledged, the proxy kills the
+ * master and drops that response. So the import is in progress, and has to retry blocks that were already applied.
  */
 async function importWhileKilling(cluster: Cluster, source: string): Promise<{ writtenCount: number; took: string }> {
   const master = await cluster.masterOf(0)
@@ -109,7 +112,7 @@ export async function redisArrivesEqual(program: string, keyCount: number): Prom
     const wanted: Contents = new Map()
     for (const database of [0, 1, 2, 3]) {
       await client.ask(['SELECT', database])
-      // In hexadecimal, because this client shows a list as text.
+      // The script returns hexadecimal, because this client renders a list as text.
       const script = `return table.concat((function() local all = redis.call('KEYS', '*')
         for i, key in ipairs(all) do all[i] = key:gsub('.', function(c) return ('%02x'):format(c:byte()) end) end
         return all end)(), ' ')`

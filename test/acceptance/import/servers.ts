@@ -20,7 +20,7 @@ function run(program: string, args: readonly string[]): () => Promise<void> {
   }
 }
 
-/** @param flags get the first of two further ports that are free */
+/** @param flags receives the first of two more free ports, and returns the server's flags */
 export async function startRedis(
   program: string,
   flags: (freePort: number) => string = () => ''
@@ -40,7 +40,7 @@ export async function startRedis(
 }
 
 export interface Etcd extends Running {
-  /** The port with TLS, if it was asked for. */
+  /** The TLS port, if TLS was requested. */
   readonly tlsPort: number
   call<Answer = unknown>(path: string, body: object): Promise<Answer>
 }

@@ -1,4 +1,7 @@
-/** What real servers do besides having keys: passwords, TLS, other types, clusters, and writes during the import. */
+/**
+ * Tests imports against further features of real servers: passwords, TLS, other types, clusters, and writes during the
+ * import.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -82,7 +85,7 @@ export async function readRedis(program: string): Promise<string> {
     await dryRun(`redis://127.0.0.1:${port + 1}`, 1, /rediss:/)
     await dryRun(`etcd://${host}`, 1, /cannot be read/)
 
-    // Four of these fill a pipeline, so the others are deleted between their listing and their reading.
+    // Four of these values fill a pipeline, so the others are deleted between their listing and their reading.
     await client.pipeline(['FLUSHALL', ...Array.from({ length: 10 }, (_, index) => `SETRANGE v${index} ${MIB - 1} x`)])
     const { entries, vanishedCount } = await read(`redis://${host}`, () => client.ask('FLUSHALL'))
     expect.equal([entries.length, vanishedCount], [4, 6])
@@ -132,7 +135,7 @@ export async function readRedisCluster(program: string): Promise<string> {
       await eventually('the cluster is whole', async () =>
         (await client.ask('CLUSTER INFO')).includes('cluster_state:ok')
       )
-    // Each master refuses the keys of the other.
+    // Each master rejects the keys of the other.
     for (const { client } of [one, other])
       await client.pipeline(Array.from({ length: 300 }, (_, index) => `SET k${index} v`))
     await dryRun(address, 0, /all its masters are read[^]*read 300 keys/)
@@ -178,7 +181,7 @@ export async function readEtcd(program: string): Promise<string> {
     )
     expect.equal([revoked.entries.length, revoked.vanishedCount], [100, 1])
 
-    // They follow small values, so the page that reaches them is too large.
+    // These large values follow small values, so the page that reaches them is too large.
     for (let index = 0; index < 26; index++)
       await putAll(etcd, [[`/c/${index}`, 'v'.repeat(MIB + (index === 0 ? 1 : 0))]])
     await dryRun(`etcd://${host}`, 6, /"\/c\/0" of database 0: the value has 1048577 bytes[^]*read 125 keys/)

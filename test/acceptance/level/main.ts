@@ -1,7 +1,7 @@
 /**
  * `npm run suite -- level`: abstract-level's own test suite, unchanged, on `gokeydb/level` and three real nodes, and
- * then what that suite cannot know of. Each database that the suite makes is a new database of the cluster. The last
- * line is `N passed, N failed`, and counts tests.
+ * then tests specific to GoKeyDB. Each database that the suite makes is a new database of the cluster. The last line is
+ * `N passed, N failed`, and counts tests.
  */
 import { createRequire } from 'node:module'
 import type { Readable } from 'node:stream'

@@ -12,7 +12,7 @@ const numbered = (count: number): string[] =>
 const puts = (keys: readonly string[]): Array<{ type: 'put'; key: string; value: string }> =>
   keys.map((key) => ({ type: 'put', key, value: key }))
 
-/** The limits and pages of the store, which abstract-level's suite stays below. */
+/** Tests the store's size limits and pagination, which abstract-level's suite never reaches. */
 export function ownTests(test: Test, factory: Factory, cluster: Cluster): void {
   test('keys of zero bytes keep their order, and other keys are stored as they are', async (t) => {
     const db = factory()
@@ -24,7 +24,7 @@ export function ownTests(test: Test, factory: Factory, cluster: Cluster): void {
     await db.close()
   })
 
-  test('a batch that is too large is refused whole', async (t) => {
+  test('a batch that is too large is rejected atomically', async (t) => {
     const db = factory()
     t.same(
       await db.batch(puts(numbered(129))).catch((error: unknown) => (error as GoKeyDbError).code),

@@ -5,8 +5,8 @@ import type { Machine } from '../../process/namespaces.js'
 import { PEER_PORT, runOn } from './trio.js'
 
 /**
- * Puts a distance between machines, without needing the kernel's netem. This process takes over their addresses, and
- * passes each connection on after a delay in both directions. It neither drops nor limits anything.
+ * Adds latency between machines, without needing the kernel's netem. This process takes over their addresses, and
+ * proxies each connection with a delay in both directions. It neither drops nor limits anything.
  * @returns a function that removes the delay
  */
 export function separate(machines: readonly Machine[], roundTripMs: number): () => void {

@@ -24,7 +24,7 @@ export async function pingByKubo(program: string): Promise<string> {
   try {
     const { multiaddr } = await node.ready()
     await eventually('Kubo is ready', () => said.includes('Daemon is ready'))
-    // One command connects and pings once a second, because a node hangs up on a stranger after 5 s.
+    // One command connects and pings once a second, because a node disconnects a non-member after 5 s.
     const pongs = (await ipfs('ping', '-n', String(PINGS), multiaddr)).match(/Pong received: time=\S+ ms/g) ?? []
     expect.is(pongs.length, PINGS)
     return `${(await ipfs('version')).trim()}; ${pongs.join(', ')}`

@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- links`: three real nodes in network namespaces, on long and on slow links, and a peer in Go. The
- * last line is `N passed, N failed`.
+ * `npm run suite -- links`: three real nodes in network namespaces, on high-latency and low-bandwidth links, and a peer
+ * in Go. The last line is `N passed, N failed`.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ const USAGE = `npm run suite -- links [long] [slow] [fall] [kubo]    without a n
   needs Linux, iproute2 and the right to make network namespaces`
 
 const ROUND_TRIP_MS = 150
-/** Three times what one window of 256 KiB carries in such round trips, in MB/s. */
+/** The minimum rate in MB/s: three times the throughput of one 256 KiB window at this round-trip time. */
 const LONG_RATE_MIN = (3 * 256 * 1024) / ROUND_TRIP_MS / 1000
 const SLOW_RATE = '4mbit'
 
@@ -53,7 +53,7 @@ async function slowLink(trio: Trio, seconds: number): Promise<string> {
   await each([...Array(160).keys()], 4, async (count) => {
     await ask(trio.http(0), 'PUT', `/v1/kv/old${count % 20}`, '.'.repeat(100_000))
   })
-  // The next processes have never seen the fast link.
+  // Restart the nodes, so that they have no measurements from the fast link.
   await trio.kill(0, 1)
   trio.slowDown(SLOW_RATE)
   try {
@@ -106,7 +106,7 @@ async function suddenFall(trio: Trio, seconds: number): Promise<string> {
 const KUBO = join(cacheOf('kubo'), 'bin/ipfs')
 const args = process.argv.slice(2)
 const hasNames = args.some((word) => ['long', 'slow', 'fall'].includes(word))
-// The namespace has no way to conda-forge.
+// conda-forge is unreachable from inside the namespace.
 if ((args.includes('kubo') || !hasNames) && !args.includes('--kubo') && !existsSync(KUBO))
   run('micromamba', ['create', '-y', '-q', '-p', cacheOf('kubo'), '-c', 'conda-forge', 'kubo'])
 const cannot = insideNamespace(import.meta.url)?.cannot

@@ -7,7 +7,7 @@ import { ask, eventually, json, NodeProcess, temporaryDirectory } from '../../pr
 const HTTP_PORT = 8080
 export const PEER_PORT = 9080
 
-/** The log is short, so that a node that was away needs snapshots. */
+/** The log is short, so that a node that was down needs snapshots. */
 const CONFIG = `cluster:
   nodes: 4
   master_slaves:
@@ -93,7 +93,7 @@ export class Trio {
     return (await this.#partitions()).map(({ master, term }) => `${master}@${term}`).join(' ')
   }
 
-  /** Limits what each machine sends, with a queue of 4 s, as in a router with large buffers. */
+  /** Limits each machine's outgoing bandwidth, with a queue of 4 s, as in a router with large buffers. */
   slowDown(rate: string): void {
     for (const machine of this.machines)
       runOn(machine, ...`tc qdisc add dev wire root tbf rate ${rate} burst 3000 latency 4000ms`.split(' '))

@@ -40,7 +40,8 @@ export interface MemoryResult {
 
 const SAMPLE_EVERY_MS = 10
 /**
- * A client waits this many ms after a refusal. That is far less than `Retry-After` asks for, so the nodes get no rest.
+ * A client waits this many ms after a rejection. That is far less than `Retry-After` specifies, so the nodes get no
+ * rest.
  */
 const RETRY_AFTER_MS = 100
 /**
@@ -98,7 +99,7 @@ class WatchedNodes {
     return node
   }
 
-  /** @throws {Stop} if a node has ended */
+  /** @throws {Stop} if a node has exited */
   assertRunning(): void {
     const index = this.processes.findIndex(({ exit }) => exit !== undefined)
     const node = this.processes[index]
@@ -134,7 +135,7 @@ class WatchedNodes {
   }
 }
 
-/** Clients that each send their next request as soon as they have an answer. */
+/** Closed-loop clients: each sends its next request as soon as it has a response. */
 class Clients {
   readonly #case: MemoryCase
   readonly #agent = new Agent({ keepAlive: true })
@@ -194,7 +195,7 @@ class Clients {
 
   /**
    * Sends a get, or a set if `formStart` is given: the body is then `formStart` followed by the value. The status is 0
-   * if no answer came.
+   * if no response arrived.
    */
   #ask(url: string, formStart?: string): Promise<{ readonly status: number; readonly sizeBytes: number }> {
     const headers =

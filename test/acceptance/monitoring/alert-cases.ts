@@ -8,7 +8,7 @@ export type Series = Readonly<Record<string, string>>
 export interface AlertCase {
   readonly firing: Series
   readonly quiet: Series
-  /** When the alerts are looked at. The default is 30. */
+  /** The minute at which the alerts are evaluated. The default is 30. */
   readonly minutes?: number
 }
 
@@ -23,7 +23,7 @@ const on = (series: string, firing: number, quiet: number, others: Series = {}):
 })
 
 /**
- * A histogram in which all values are up to 0.05 s but the given number of a thousand, which are between 1 and 2.5 s.
+ * A histogram in which `slowCount` of every 1,000 observations are between 1 and 2.5 s, and the rest at most 0.05 s.
  */
 const slowOfThousand = (name: string, labels: string, slowCount: number): Series =>
   Object.fromEntries(
@@ -61,7 +61,7 @@ const versions = (second: string): Series => ({
 })
 
 export const ALERT_CASES: Readonly<Record<string, AlertCase>> = {
-  // An election that happens to be under way at one scrape is no reason for an alert.
+  // An election that happens to be in progress at one scrape is no reason for an alert.
   GoKeyDBPartitionsWithoutMaster: {
     firing: { gokeydb_partitions_masterless: steady(1) },
     quiet: { gokeydb_partitions_masterless: '0+0x29 4 0' }

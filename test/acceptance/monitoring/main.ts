@@ -66,7 +66,7 @@ async function checkScrapes(cluster: Cluster, prometheus: Prometheus): Promise<s
     1,
     `a scrape has failed; the slowest took ${await prometheus.number('max(max_over_time(scrape_duration_seconds[10m]))')} s of the ${SCRAPE_SECONDS} s allowed`
   )
-  equal(prometheus.log, '') // such as a warning about samples that come twice
+  equal(prometheus.log, '') // no warnings, e.g. about duplicate samples
   ok(succeeded.set > 0 && succeeded.get > 0)
   for (const [kind, count] of Object.entries(succeeded)) {
     const query = `sum(gokeydb_requests_total{kind="${kind}",outcome="ok"})`
@@ -86,8 +86,8 @@ async function checkDashboard(prometheus: Prometheus): Promise<string> {
 }
 
 /**
- * An alert that is only pending counts too, since few would fire within a minute. Those about slowness may be right on
- * a busy machine.
+ * An alert that is only pending counts too, since few would fire within a minute. Latency alerts may be justified on a
+ * busy machine.
  */
 async function alertsOf(prometheus: Prometheus): Promise<string[]> {
   const { groups } = await prometheus.api<{

@@ -11,7 +11,7 @@ export interface Result {
   readonly value: number
 }
 
-/** Also the most that a scrape may take. With one second, any stall of a busy machine would fail it. */
+/** The scrape interval, and also the scrape timeout. With one second, any stall of a busy machine would fail it. */
 export const SCRAPE_SECONDS = 4
 
 /** A real Prometheus that scrapes the nodes, and evaluates our alert rules every second. */

@@ -6,7 +6,7 @@ import { ALERT_CASES } from './alert-cases.js'
 import type { Series } from './alert-cases.js'
 import { ALERTS_PATH } from './files.js'
 
-/** @throws {Error} with promtool's output, if it has any complaint */
+/** @throws {Error} with promtool's output, if it reports anything wrong */
 export function promtool(args: readonly string[], input = ''): string {
   const { status, stdout, stderr } = spawnSync('promtool', args, { input, encoding: 'utf8' })
   if (status !== 0) throw new Error(`promtool ${args.join(' ')} ended with ${status}:\n${stdout}${stderr}`)

@@ -1,6 +1,6 @@
 /**
- * A client on the same machine as its node, so that network faults do not affect its requests. It sets each key again
- * and again, whether or not the earlier set was answered, and requests the node's status. It writes its results to
+ * A client on the same machine as its node, so that network faults do not affect its requests. It sets each key
+ * repeatedly, whether or not the earlier set has completed, and requests the node's status. It writes its results to
  * stdout, one JSON `Sight` on each line. usage: client.js HTTP-ADDRESS KEY…
  */
 import { ask, setKey } from '../../process/processes.js'
@@ -43,7 +43,7 @@ async function reportStatus(): Promise<void> {
   try {
     tell({ kind: 'status', status: JSON.parse((await ask(base, 'GET', '/status')).body) as Status })
   } catch {
-    // the node does not answer: the failed sets show that
+    // the node is unresponsive: the failed sets show that
   }
 }
 

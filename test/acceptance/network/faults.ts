@@ -17,7 +17,7 @@ export interface Scene {
 
 export interface Fault {
   readonly name: string
-  /** @returns the machines that the fault cuts off from most others; writes sent to their nodes are allowed to fail */
+  /** @returns the machines that the fault isolates from most others; writes sent to their nodes are allowed to fail */
   begin(scene: Scene): readonly number[] | Promise<readonly number[]>
 }
 
@@ -53,7 +53,7 @@ function isolate(lab: Lab, ...machines: readonly number[]): readonly number[] {
 }
 
 /**
- * Adds firewall rules and reports no machine as cut off. Only for rules that still let each machine reach most others.
+ * Adds firewall rules and reports no machine as isolated. Only for rules that still let each machine reach most others.
  */
 function filter(lab: Lab, rules: readonly string[]): readonly number[] {
   lab.filter(...rules)
@@ -71,7 +71,7 @@ const FLAPS = 3
 const FLAP_MS = 1000
 
 export const FAULTS: readonly Fault[] = [
-  // Some machines are cut off.
+  // Faults that isolate some machines.
   {
     name: "a node's cables are pulled",
     begin: ({ lab, master }) => {
@@ -116,7 +116,7 @@ export const FAULTS: readonly Fault[] = [
     }
   },
 
-  // All machines still reach most others.
+  // Faults in which every machine still reaches most others.
   {
     name: "one network's switch is off",
     begin: ({ lab }) => {

@@ -18,8 +18,8 @@ const USAGE = `npm run suite -- network [PART-OF-A-FAULT'S-NAME …] [--logs DIR
   needs Linux, nftables, iproute2 and the right to make network namespaces; says so and ends with 0 where something lacks`
 
 /**
- * A gap is a time in which no `set` succeeds through a node that is not cut off. This is the longest allowed on an idle
- * machine, in ms.
+ * A gap is a time in which no `set` succeeds through a node that is not isolated. This is the longest allowed on an
+ * idle machine, in ms.
  */
 const GAP_MS_MAX = 5000
 /** How long a fault lasts at least, in ms: long enough for a gap to exceed `GAP_MS_MAX`. */

@@ -1,4 +1,4 @@
-/** What three nodes do under many times the load that they can carry, and how soon they are back to normal. */
+/** Measures how three nodes behave under many times their capacity, and how soon they recover. */
 import { anonymousMib, CpuGroup } from '../../process/memory-groups.js'
 import { json, temporaryDirectory } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
@@ -15,14 +15,14 @@ const USAGE = `npm run suite -- overload [http] [redis]    ten times the load th
   --workload set|get  --via master|other  --main FILE (of another build)`
 
 const OWED = { succeededShare: 0.99, recoverySeconds: 5 }
-/** What the nodes can carry is their throughput with this many requests in flight. */
+/** Capacity is defined as the throughput with this many requests in flight. */
 const IN_FLIGHT_COUNT = 1024
 /**
- * A second counts as full throughput from this share of the rate before, if it has no error. Single seconds differ by a
- * tenth without any overload.
+ * A second counts as full throughput if it has no error and reaches this fraction of the baseline rate. Single seconds
+ * vary by 10 % even without overload.
  */
 const FULL_SHARE = 0.9
-/** The rate before is the mean of many seconds, because it drifts by a fifth from one to the next. */
+/** The baseline rate is averaged over many seconds, because it drifts by 20 % from one second to the next. */
 const SECONDS = { warmUp: 8, slowed: 2, before: 15, afterMax: 20 }
 
 interface Plan {
@@ -34,16 +34,14 @@ interface Plan {
   readonly layout: Layout
 }
 
-/**
- * The counts of one second, and at its end the anonymous memory of the largest node and the requests without an answer.
- */
+/** The counts of one second, and at its end the anonymous memory of the largest node and the requests in flight. */
 type Second = Counts & { readonly mib: number; readonly inFlightCount: number }
 
 interface Run {
   readonly carried: number
   readonly before: readonly Second[]
   readonly during: readonly Second[]
-  /** Up to the first with full throughput and no backlog. */
+  /** The seconds after the overload, up to the first with full throughput and no backlog. */
   readonly after: readonly Second[]
   readonly electionCount: number
   readonly warnings: readonly string[]

@@ -8,21 +8,18 @@ import { ResponseReader } from '../../support/response-reader.js'
 
 /** `refused`: 429 or `-BUSY`. `failed`: any other error, or a connection that broke. */
 type Outcome = 'succeeded' | 'refused' | 'failed'
-/**
- * `unsent`: due while every connection had `DEPTH_MAX` requests without an answer, so the node's back-pressure kept it
- * out.
- */
+/** `unsent`: due while every connection had `DEPTH_MAX` requests in flight, so the node's back-pressure kept it out. */
 export type Counts = Record<Outcome | 'unsent', number>
 
 export interface Protocol {
   readonly messages: readonly Buffer[]
-  /** Returns a function that takes the bytes of one connection. */
+  /** Returns a parser for the bytes received on one connection. */
   reader(onAnswer: (outcome: Outcome) => void): (bytes: Buffer) => void
 }
 
 export const KEY_COUNT = 4096
 const VALUE_BYTES = 100
-/** The most requests without an answer on one connection. */
+/** The maximum number of requests in flight on one connection. */
 const DEPTH_MAX = 128
 /** Requests are written this many at a time, or the generator would need more processor time than the nodes. */
 const RUN_COUNT = 16
@@ -66,11 +63,11 @@ interface Line {
 }
 
 /**
- * Pipelined connections to one node. They stay the same when the load changes, so what an overload has left behind
- * delays the requests after it.
+ * Pipelined connections to one node. They stay open when the load changes, so the backlog of an overload delays the
+ * requests after it.
  */
 export class Pipelines {
-  /** Since the start. */
+  /** Cumulative counts of request outcomes. */
   readonly counts: Counts = { succeeded: 0, refused: 0, failed: 0, unsent: 0 }
   readonly #runs: Buffer[] = []
   readonly #lines: Line[] = []
@@ -115,7 +112,7 @@ export class Pipelines {
     this.#fill()
   }
 
-  /** From now on, sends this many requests a second, whatever the answers. */
+  /** From now on, sends this many requests a second, without waiting for responses. */
   openLoop(perSecond: number): void {
     this.closedLoop(0)
     const beganMs = performance.now()

@@ -122,7 +122,7 @@ async function checkSimulator(stranger: Stranger): Promise<void> {
   expect.is(installed, hashIn(await outputOf(start([process.execPath, MAIN, ...words], ROOT))))
 }
 
-/** By what they show. A check that fails throws an error. */
+/** Checks, keyed by their claim. A failing check throws. */
 export type Checks = Readonly<Record<string, (stranger: Stranger) => void | Promise<void>>>
 
 /** The checks to run once our npm tarball is installed in a `Stranger`, a new user's clean environment. */

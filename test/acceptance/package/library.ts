@@ -1,4 +1,4 @@
-/** The archive as a library, in the TypeScript project of `packages/project`. */
+/** Tests the npm tarball as a library, in the TypeScript project of `packages/project`. */
 import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
@@ -12,7 +12,7 @@ import type { Stranger } from './stranger.js'
 
 const tool = async (path: string): Promise<string> => join(await packagesOf('package'), 'node_modules', path)
 
-/** What the checkout builds with. The other compiler is TypeScript 6. */
+/** The compiler that builds the checkout. The other compiler is TypeScript 6. */
 const TYPESCRIPT_7 = join(ROOT, 'node_modules/typescript/bin/tsc')
 
 async function checkContract(stranger: Stranger): Promise<void> {
@@ -43,14 +43,14 @@ async function checkManifest(stranger: Stranger): Promise<void> {
   await run('tar', '-czf', 'package.tgz', 'package')
   await run(await tool('.bin/publint'), '--strict', 'package.tgz')
   // The package is ESM. `require` loads that in every Node.js that `engines` allows, and `contract.mts` does so, but
-  // attw judges by Node.js 16.
+  // attw applies the rules of Node.js 16.
   await run(await tool('.bin/attw'), '--ignore-rules', 'cjs-resolves-to-esm', '--no-definitely-typed', 'package.tgz')
 }
 
-/** For every version of Node.js. They add to the stranger's project, so they come after `CHECKS`. */
+/** Checks for every Node.js version. They modify the test project, so they run after `CHECKS`. */
 export const LIBRARY_CHECKS: Checks = { 'a strict TypeScript project compiles, and its calls work': checkContract }
 
-/** For one version, after `LIBRARY_CHECKS`. */
+/** Checks for a single Node.js version. They run after `LIBRARY_CHECKS`. */
 export const TOOL_CHECKS: Checks = {
   'the declarations hold in TypeScript 6, and those of the client need no Node.js': checkDeclarations,
   'publint and attw are content': checkManifest,

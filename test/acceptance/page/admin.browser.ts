@@ -65,7 +65,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     return tab
   }
 
-  test('a token for some keys begins at those, and is offered nothing else', async () => {
+  test('a token restricted to some keys starts at those keys, and is offered nothing else', async () => {
     const tab = await openWith(await grant({ name: 'web', write: ['session:*'], read: ['motd'], db: [1] }), 'keys')
     await expectRows(
       tab,
@@ -93,7 +93,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await sees(tab, 'Your token may not read this key.')
   })
 
-  test('a reader cannot write, and is asked to sign in for the administration', async () => {
+  test('a reader cannot write, and is prompted to sign in for the administration', async () => {
     const tab = await openWith(await grant({ name: 'reader', read: ['*'] }), 'keys?db=1&key=secret')
     await sees(tab, 'value of secret')
     expect.is(await button(tab, /^(New key|Delete.*|Edit|Expiry)$/).count(), 0)
@@ -104,7 +104,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await button(tab, 'New token').waitFor()
   })
 
-  test('a token is made with its rights, shown once, copied, and revoked', async () => {
+  test('a token is created with its permissions, shown once, copied, and revoked', async () => {
     const tab = await openWith(adminToken, 'admin')
     const { page } = tab
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
@@ -163,8 +163,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await sees(tab, 'The plan is done.')
     await sees(tab, 'The cluster has 8 partitions')
     expect.is(await partitionCount(), 8)
-    // A plan can be over before the page has heard of it. So its progress is looked at in `cluster.browser.ts`, where a
-    // dead node holds it up.
+    // A plan can finish before the web UI learns of it. So its progress is tested in `cluster.browser.ts`, where a dead
+    // node blocks it.
     await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
     await button(tab, 'Dry run').click()
     await button(tab, 'Scale to 4 partitions').click()
@@ -200,7 +200,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await sees(tab, 'Nodes need no invite:')
   })
 
-  test('a member leaves, but only after a question', async () => {
+  test('a member leaves, but only after confirmation', async () => {
     const tab = await openWith(adminToken, 'admin')
     await button(tab, 'Let guest leave').click()
     await dialogButton(tab, 'Go back').click()
@@ -210,7 +210,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await eventually('its process has ended', () => nodes[1]?.exit?.code === 0)
   })
 
-  // No member is removed while a partition has no master, which leaves time for Stay.
+  // No member is removed while a partition has no master, which leaves time to click "Stay".
   test(
     'a member that is leaving can stay after all',
     async () => {
@@ -256,7 +256,7 @@ browserSuite('the administration of a local cluster, without a token', ({ before
   })
   after(() => cluster.stop())
 
-  test('a refusal is shown, and a dead member is declared lost after a warning', async () => {
+  test('a rejection is shown, and a dead member is declared lost after a warning', async () => {
     const client = new OtherClient(cluster.urls[0])
     const tab = await open(`${cluster.urls[0]}/#/admin`)
     tab.allow(/status of 409/)

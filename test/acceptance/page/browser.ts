@@ -16,8 +16,8 @@ const LOOKS = {
 export type Look = keyof typeof LOOKS
 
 /**
- * The page in a browser of its own. Its test fails on an exception, an error in the console, a breach of the security
- * policy, or a request elsewhere.
+ * The web UI in a browser of its own. Its test fails on an exception, an error in the console, a violation of the
+ * security policy, or a request to another origin.
  */
 export class Tab {
   readonly page: Page
@@ -29,7 +29,7 @@ export class Tab {
     page.on('pageerror', (error) => {
       this.#problems.push(`exception: ${error.stack ?? error.message}`)
     })
-    // Chromium reports breaches of the content security policy in the console.
+    // Chromium reports violations of the content security policy in the console.
     page.on('console', (message) => {
       if (message.type() === 'error') this.#problems.push(`${message.text()} ${message.location().url}`)
     })
@@ -57,7 +57,7 @@ export class Tab {
 
   /**
    * Begins to watch for a text that may be shown only for a moment.
-   * @returns a function that waits for the first frame with the text, and gives its time in ms since 1970
+   * @returns a function that waits for the first frame with the text, and returns its Unix time in ms
    */
   async watchFor(text: RegExp, selector = 'body'): Promise<() => Promise<number>> {
     const watch = await this.page.evaluateHandle(
@@ -103,7 +103,7 @@ export class Tab {
     await this.page.screenshot({ path: `${SCREENSHOTS}/${name}.png`, fullPage: true, caret: 'initial' })
   }
 
-  /** A screenshot and `checkAccessibility` in each look: dark, on a phone, and light. */
+  /** Takes a screenshot and runs `checkAccessibility` in each appearance: dark, phone and light. */
   async checkLooks(name: string): Promise<void> {
     for (const look of ['dark', 'phone', 'light'] as const) {
       await this.setLook(look)
@@ -116,7 +116,7 @@ export class Tab {
 /** @param prepare runs before the address is opened, for example to intercept requests */
 export type Open = (url: string, prepare?: (tab: Tab) => void | Promise<void>) => Promise<Tab>
 
-/** A suite whose cases open the page. Their tabs are checked and closed after each case. */
+/** A suite whose cases open the web UI. Their tabs are checked and closed after each case. */
 export function browserSuite(name: string, define: (suite: Suite, open: Open) => void): void {
   suite(name, (cases) => {
     let browser: Browser

@@ -2,7 +2,7 @@ import { type Browser, chromium } from 'playwright-core'
 
 export const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium'
 
-/** The sandbox needs rights that containers lack. */
+/** Chromium's sandbox needs privileges that containers lack. */
 export const launchChromium = (): Promise<Browser> =>
   chromium.launch({
     executablePath: CHROMIUM,

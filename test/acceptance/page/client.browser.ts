@@ -67,7 +67,7 @@ browserSuite('gokeydb/client on a page of another origin', ({ before, after, tes
     { limitMs: 300_000 }
   )
 
-  test('keeps a connection free of watches, so that calls and locks go on', async () => {
+  test('keeps a connection free of watches, so that calls and locks still work', async () => {
     const { page } = await openSite()
     const seen = await page.evaluate(
       async ([path, url]) => {

@@ -13,7 +13,7 @@ const allIsWell = (page: Page): Promise<void> => page.getByRole('heading', { nam
 browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   let cluster: Cluster
   let url: string
-  // node2 is the preferred master of all partitions, and the page comes from node1.
+  // node2 is the preferred master of all partitions, and node1 serves the web UI.
   before(async () => {
     cluster = await Cluster.start(3, 4, 1)
     url = cluster.urls[0]!
@@ -21,8 +21,8 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   after(() => cluster.stop())
 
   /**
-   * Opens the page of another node than a master. On a busy machine, that master is not the preferred one, and may hand
-   * over at any time.
+   * Opens the web UI on a node other than a master. On a busy machine, that master is not the preferred one, and may
+   * transfer leadership at any time.
    */
   async function openBesideMaster(): Promise<{ tab: Tab; master: number; name: string }> {
     for (;;) {
@@ -65,7 +65,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   )
 
   test(
-    'shows the rates of requests, and the key that most of them are for',
+    'shows the rates of requests, and the hottest key',
     async () => {
       const tab = await open(`${url}/#/activity`)
       const hot = tab.page.getByRole('region', { name: 'Hottest keys' }).getByRole('link', { name: 'hot\\key' })
@@ -86,7 +86,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   )
 
   test(
-    'says so when its own node is frozen or gone, leads to the others, and goes on by itself',
+    'reports that its own node is frozen or down, links to the others, and recovers by itself',
     async () => {
       const tab = await open(url)
       const { page } = tab
@@ -114,12 +114,12 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
     { limitMs: 300_000 }
   )
 
-  // Partitions merge only while all their replicas follow, so the plan stands still for as long as node3 is dead.
+  // Partitions merge only while all their replicas follow, so the plan is blocked for as long as node3 is dead.
   test(
     'shows what a plan waits for, and cancels it by keyboard',
     async () => {
       await cluster.kill(2)
-      // node3 may have been the coordinator, and a request of the page that fails meanwhile would be an error in the
+      // node3 may have been the coordinator, and a request of the web UI that fails meanwhile would be an error in the
       // console.
       await eventually('there is a coordinator', async () => (await ask(url, 'GET', '/v1/cluster/plan')).status === 200)
       const tab = await open(`${url}/#/admin`)

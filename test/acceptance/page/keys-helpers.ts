@@ -1,4 +1,4 @@
-/** What the browser tests of the keys and of the administration share. */
+/** Helpers shared by the browser tests of the keys and administration views. */
 import type { Locator } from 'playwright-core'
 import { each, eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import type { Tab } from './browser.js'
@@ -13,7 +13,7 @@ export interface StoredKey {
 const escaped = (key: string): string =>
   [...Buffer.from(key, 'latin1')].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('')
 
-/** Another client of the node that the page talks to. Keys and values have one character for each byte. */
+/** Another client of the node that the web UI talks to. Keys and values have one character for each byte. */
 export class OtherClient {
   readonly #url: string
   readonly #headers: Record<string, string>
@@ -53,7 +53,7 @@ export class OtherClient {
     }
   }
 
-  /** In database 0, each 128 keys in a row need the same `{tag}`. */
+  /** In database 0, each run of 128 keys needs the same `{tag}`. */
   async setMany(db: number, count: number, keyOf: (index: number) => string, value = 'v'): Promise<void> {
     await each(
       Array.from({ length: Math.ceil(count / 128) }, (_, batch) => 128 * batch),
@@ -74,7 +74,9 @@ export class OtherClient {
   }
 }
 
-/** A node with `require_token` whose cluster keeps one copy of each partition, and an administrator's token for it. */
+/**
+ * A node with `require_token` whose cluster keeps one replica of each partition, and an administrator's token for it.
+ */
 export async function startGuardedNode(): Promise<{ url: string; adminToken: string; node: NodeProcess }> {
   const directory = temporaryDirectory()
   const port = await freePorts(2)

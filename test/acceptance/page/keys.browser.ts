@@ -150,7 +150,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     expect.is((await other.get(3, 'k'))?.value, 'mine')
   })
 
-  test('a change that the page has not seen is neither overwritten nor deleted', async () => {
+  test('a change that the web UI has not seen is neither overwritten nor deleted', async () => {
     await other.set(4, 'k', 'first')
     const tab = await openKeys('db=4&key=k')
     tab.allow(/status of 412/)
@@ -179,7 +179,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     expect.is(await other.get(4, 'k'), undefined)
   })
 
-  test('a new key replaces none, and an unsaved edit is not dropped without a question', async () => {
+  test('a new key overwrites nothing, and an unsaved edit is not discarded without confirmation', async () => {
     await other.set(5, 'taken', 'old')
     const tab = await openKeys('db=5')
     await button(tab, 'New key').click()
@@ -258,7 +258,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     expect.ok(readFileSync(await download.path()).equals(buffer))
   })
 
-  test("an expiry is set, counts down by the cluster's clock, is removed, and ends the key", async () => {
+  test("an expiry is set, counts down by the cluster's clock, is removed, and expires the key", async () => {
     await other.set(8, 'k', 'v')
     const tab = await openKeys('db=8&key=k', async ({ page }) => {
       await page.addInitScript('const { now } = Date; Date.now = () => now() + 86_400_000')
@@ -343,8 +343,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
 
   test('a flood of changes ends the watch, and the tree stays current and bounded', async () => {
     const tab = await openKeys('db=11')
-    // While the page's clock stands still, the changes come within one second on any machine, and the time without a
-    // watch does not end.
+    // With the browser's clock frozen, all changes fall within one second on any machine, and the watch stays paused.
     await tab.page.evaluate('{ const nowMs = performance.now(); performance.now = () => nowMs }')
     await eventually(
       'the page has noticed the flood',

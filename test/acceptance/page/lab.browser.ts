@@ -18,7 +18,7 @@ async function rises(page: Page, field: string, by: number): Promise<void> {
 
 browserSuite('the fault lab', ({ before, after, test }, open) => {
   let cluster: LocalCluster
-  /** node1 is the preferred master, so the page comes from node2. */
+  /** node1 is the preferred master, so the web UI is loaded from node2. */
   const labUrl = (): string => `${cluster.urls[1]}/#/lab`
   before(async () => {
     cluster = await startLocal(3, 4)
@@ -26,7 +26,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
   after(() => cluster.stop())
 
   test(
-    'causes and repairs each fault while the promises hold, and its scenario passes in the simulator',
+    'causes and repairs each fault while the guarantees hold, and its scenario passes in the simulator',
     async () => {
       const tab = await open(labUrl())
       const { page } = tab
@@ -97,7 +97,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
     { limitMs: 600_000 }
   )
 
-  test('comes back by itself when the node that serves it is frozen or killed', async () => {
+  test('reconnects by itself when the node that serves it is frozen or killed', async () => {
     const tab = await open(labUrl())
     // A node listens before it has started.
     tab.allow(/net::ERR_(CONNECTION_(REFUSED|RESET)|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE)|status of 503/)
@@ -114,7 +114,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
     await tab.page.getByRole('heading', { name: 'All is well' }).waitFor()
   })
 
-  test('shows a broken promise if the keys of the check are deleted behind its back', async () => {
+  test('shows a violated guarantee if another client deletes the keys of the check', async () => {
     const tab = await open(labUrl())
     await button(tab.page, 'Start the check').click()
     await button(tab.page, 'Stop the check').waitFor()

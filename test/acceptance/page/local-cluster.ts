@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../../process/processes.js'
 
 export interface LocalCluster {
-  /** Of node1, node2, and so on. */
+  /** The HTTP URLs of node1, node2, and so on. */
   readonly urls: readonly [string, ...string[]]
   /** The process of `gokeydb local`. */
   readonly supervisor: NodeProcess

@@ -2,13 +2,13 @@ import { createServer, request, type Server, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 
 /**
- * A proxy that has a real node under the path `/db/`, and answers the reports itself. It shows the real page what no
- * test machine can run: 50 nodes, or a plan that stands still.
+ * A proxy that serves a real node under `/db/`, but stubs its reports. It lets the real web UI show what no test
+ * machine can run: 50 nodes, or a stalled plan.
  */
 export class MadeUpNode {
-  /** Answers by path, such as `/v1/activity`. */
+  /** Stubbed responses by path, such as `/v1/activity`. */
   readonly answers = new Map<string, unknown>()
-  /** Such as `POST /v1/cluster/cancel`, of the requests that `answers` has answered. */
+  /** The requests that were served from `answers`, such as `POST /v1/cluster/cancel`. */
   readonly asked: string[] = []
   readonly streams = new Set<ServerResponse>()
   readonly #server: Server

@@ -74,7 +74,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     return cluster.stop()
   })
 
-  test('shows a plan with its progress and steps, and cancels it only after a question', async () => {
+  test('shows a plan with its progress and steps, and cancels it only after confirmation', async () => {
     node.publish(healthy(6, 4))
     const tab = await open(node.url)
     const { page } = tab
@@ -99,7 +99,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     expect.ok(node.asked.includes('POST /v1/cluster/cancel'))
   })
 
-  test('tells each partition of the ring to the keyboard, to the pointer, and as a table', async () => {
+  test('describes each partition of the ring on keyboard focus, on hover, and in a table', async () => {
     const findings = [
       {
         code: 'no_master',
@@ -159,11 +159,11 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     await tab.page.getByText('report:2026').waitFor({ state: 'detached' })
   })
 
-  test('lets go of its stream while the tab is hidden, keeps the title true, and says that what it has missed happened earlier', async () => {
+  test('closes its stream while the tab is hidden, keeps the title current, and marks missed events as earlier', async () => {
     node.publish(healthy(6, 4))
     const { page } = await open(node.url)
     await page.getByRole('heading', { name: 'All is well' }).waitFor()
-    // A headless browser shows all its tabs.
+    // In a headless browser every tab is visible, so hiding is faked.
     const hide = (value: boolean): Promise<unknown> =>
       page.evaluate((value) => {
         Object.defineProperty(document, 'hidden', { value, configurable: true }).dispatchEvent(
@@ -183,14 +183,14 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
       .waitFor()
   })
 
-  test('stays fluent with 1,024 partitions and 50 nodes, through ten changes a second', async () => {
+  test('stays responsive with 1,024 partitions and 50 nodes, through ten changes a second', async () => {
     const large = healthy(50, 1024)
     node.publish(large)
     const tab = await open(node.url)
     const { page } = tab
     await page.getByText('50 of 50 alive').waitFor()
     const session = await page.context().newCDPSession(page)
-    // Processor time, which a busy machine does not stretch.
+    // Measure CPU time, which does not grow on a busy machine.
     await session.send('Performance.enable', { timeDomain: 'threadTicks' })
     const workedMs = async (): Promise<number> =>
       1000 * (await session.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')!.value
@@ -208,7 +208,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
         node.publish(stage(large, `node${at}`))
         await new Promise((resolve) => {
           setTimeout(resolve, 100)
-        }) // the fastest pace of a node
+        }) // a node's highest update rate
       }
     }
     await page.getByText('node50 is declared dead').waitFor()

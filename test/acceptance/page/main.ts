@@ -1,5 +1,5 @@
 /**
- * `npm run suite -- page [part of a name …]`: runs the `*.browser.ts` files of this folder, which drive the page in
+ * `npm run suite -- page [part of a name …]`: runs the `*.browser.ts` files of this folder, which drive the web UI in
  * Chromium, one after the other. The last line is `N passed, N failed`.
  */
 import { spawn } from 'node:child_process'

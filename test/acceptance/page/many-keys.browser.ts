@@ -26,8 +26,8 @@ browserSuite(`the page with ${KEY_COUNT} keys`, ({ before, after, test }, open) 
   test(
     'reads few of them for the tree, and stays small under changes',
     async () => {
-      // Half are in one flat folder. The others are in folders of 640, which is the worst case: each needs a scan of
-      // its own.
+      // Half of the keys are in one flat folder. The others are in folders of 640, which is the worst case: each needs
+      // a scan of its own.
       await other.setMany(0, KEY_COUNT / 2, (index) => `event:{${padded(index >> 7)}}${padded(index)}`)
       await other.setMany(0, KEY_COUNT / 2, (index) => `tenant/{${padded(Math.floor(index / 640))}}/${padded(index)}`)
       let scanCount = 0

@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- screenshots`: takes the README's two pictures of the page again, from a real cluster under load. It
- * takes a minute or two.
+ * `npm run suite -- screenshots`: regenerates the README's two screenshots of the web UI, from a real cluster under
+ * load. It takes a minute or two.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ask, getKey, setKey } from '../../process/processes.js'
@@ -8,14 +8,14 @@ import { launchChromium } from './chromium.js'
 import { startLocal } from './local-cluster.js'
 
 const CLIENT_COUNT = 12
-/** Long enough for the curves to have a shape. */
+/** Long enough for the charts to fill with data. */
 const WARM_UP_MS = 30_000
 
 const cluster = await startLocal(5, 8, [], 3)
 const browser = await launchChromium()
 let isOver = false
 
-/** A shop's requests, in waves, with a few keys in much demand. */
+/** Simulates a shop's traffic: a fluctuating request rate and a few hot keys. */
 async function client(url: string): Promise<void> {
   while (!isOver) {
     const key = `${['session', 'cart', 'product'][Math.floor(3 * Math.random() ** 2)]}:${Math.floor(1000 * Math.random() ** 6)}`

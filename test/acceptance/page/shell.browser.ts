@@ -12,7 +12,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
   after(() => cluster.stop())
 
   test(
-    'leads to every view by keyboard, and each is accessible in every look',
+    'navigates to every view by keyboard, and each is accessible in every appearance',
     async () => {
       const tab = await open(cluster.urls[0])
       const { page } = tab
@@ -43,7 +43,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
     await page.locator('html[data-theme=dark]').waitFor()
   })
 
-  test('asks a stranger for a token, keeps it only in the tab, and shows nothing once it is revoked', async () => {
+  test('prompts an unauthenticated user for a token, keeps it only in the tab, and shows nothing once it is revoked', async () => {
     const [url] = cluster.urls
     const made = await fetch(`${url}/v1/tokens`, {
       method: 'POST',

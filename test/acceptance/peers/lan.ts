@@ -47,7 +47,7 @@ export const LAN_CHECKS: Readonly<Record<string, Check>> = {
       expect.match(await doctor(), 'mdns_unusable')
       await first.ready()
       const node = site.start(machine, 'b', ['--mdns', '--expect', '1'], OURS)
-      // Not among its reasons to be unready: it may overhear the other's answers, and then joins even so.
+      // Check the log, not the readiness reasons: the node may overhear the other's mDNS responses and join anyway.
       await eventually('b says that it has no route', () => node.err.includes('mDNS has no route'), 60_000)
       machine.ip('route', 'add', '224.0.0.251', 'dev', 'wire')
       const id = await oneCluster([first, node])

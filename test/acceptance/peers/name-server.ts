@@ -5,13 +5,13 @@ import { isIPv4 } from 'node:net'
 const [A, TXT] = [1, 16]
 const HEADER_BYTES = 12
 
-/** A name server that answers over UDP, with the records in a new order each time, as most do. */
+/** A DNS server on UDP. Like most, it reorders the records for each response. */
 export class NameServer {
   /** By name: IPv4 addresses, which are A records, and other texts, which are TXT records. */
   readonly records = new Map<string, readonly string[]>()
-  /** While true, questions get no answer. */
+  /** While true, queries get no response. */
   isDead = false
-  /** The name in each question so far. */
+  /** The names queried so far. */
   readonly asked: string[] = []
   readonly #socket = createSocket('udp4')
 
@@ -25,7 +25,7 @@ export class NameServer {
     return server
   }
 
-  /** RFC 1035, section 4.1. */
+  /** Builds the response to a query (RFC 1035, section 4.1). */
   #answer(question: Buffer): Buffer {
     const labels: string[] = []
     let at = HEADER_BYTES

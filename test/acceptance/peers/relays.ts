@@ -17,7 +17,7 @@ const ENVIRONMENT = {
   GOKEYDB_TEST_RESERVATION_MS: String(RESERVATION_MS)
 }
 const KEYS = 16
-/** Every home has the same private address, as real ones often do. */
+/** Every machine behind NAT has the same private address, as real ones often do. */
 const PRIVATE = '192.168.1.10'
 
 const ROUTER_RULES = `table ip home {
@@ -26,7 +26,7 @@ const ROUTER_RULES = `table ip home {
   chain own { type filter hook input priority 0; iifname "wire" ct state new,invalid drop; }
 }`
 
-/** A machine behind a masquerading router that has the address of `number`, and drops what nobody has asked for. */
+/** A machine behind a masquerading router that has the address of `number`, and drops unsolicited packets. */
 async function home(site: Site, number: number): Promise<{ machine: Namespace; router: Namespace }> {
   const [router, machine] = [await site.machine(number), await site.namespace()]
   router.ip('link', 'add', 'lan', 'type', 'veth', 'peer', 'name', 'wire', 'netns', machine.id)
@@ -52,7 +52,7 @@ const membersAt = async (node: SiteNode): Promise<Member[]> =>
 const disconnections = (nodes: readonly SiteNode[]): Promise<string[]> =>
   Promise.all(nodes.map(async (node) => /^gokeydb_peer_disconnections_total.*/m.exec(await node.curl('/metrics'))![0]))
 
-/** Waits until each of the homes says that its relays are these. */
+/** Waits until each node in `homes` reports these relays. */
 async function relayedBy(homes: readonly SiteNode[], ...relays: string[]): Promise<void> {
   const isSo = async (node: SiteNode): Promise<boolean> => {
     const own = (await membersAt(node)).find(({ name }) => name === node.name)
@@ -62,7 +62,7 @@ async function relayedBy(homes: readonly SiteNode[], ...relays: string[]): Promi
     await eventually(`${node.name} is relayed by [${relays.join()}]`, () => isSo(node), 60_000, 500)
 }
 
-/** Writes a new value to keys of all partitions, and waits until every node has it in its own copies. */
+/** Writes a new value to keys of all partitions, and waits until every node has it in its local replicas. */
 async function copiesFollow(nodes: readonly SiteNode[], value: string): Promise<void> {
   const keys = `/v1/kv/key[1-${KEYS}]`
   await eventually(
@@ -77,7 +77,7 @@ async function copiesFollow(nodes: readonly SiteNode[], value: string): Promise<
   )
 }
 
-/** One public node, and two homes that have found their relay. */
+/** Starts one public node and two behind NAT, and waits until both have found their relay. */
 async function twoHomes(site: Site, ...argsOfSecond: string[]) {
   const machine = await site.machine(1)
   const startPublic = (): SiteNode => site.start(machine, 'public', LISTEN, ENVIRONMENT)

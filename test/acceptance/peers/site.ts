@@ -16,7 +16,10 @@ export const LISTEN = ['--listen', '/ip4/0.0.0.0/tcp/9080']
 
 export const addressOf = (machine: number): string => `10.77.0.${machine}`
 
-/** The kernel removes the cables of an ended namespace some time later, so their names are not used again. */
+/**
+ * A counter for interface names. Names are never reused, because the kernel removes a closed namespace's interfaces
+ * with a delay.
+ */
 let plugCount = 0
 
 /** The fields of `GET /status` that checks read. */
@@ -38,7 +41,7 @@ export class SiteNode extends NodeProcess {
     this.#machine = machine
   }
 
-  /** The body of an HTTP answer. @param words further arguments of curl. Rejects unless the status is 2xx. */
+  /** The body of an HTTP response. @param words further arguments of curl. Rejects unless the status is 2xx. */
   async curl(path: string, ...words: string[]): Promise<string> {
     const args = [
       ...this.#machine.prefix.slice(1),
@@ -79,7 +82,7 @@ export class Site {
     writeFileSync(join(this.directory, 'resolv.conf'), `nameserver ${GATEWAY}\nsearch ${DOMAIN}\n`)
   }
 
-  /** A check that gets a site of its own. If it fails, the ends of the nodes' logs are shown. */
+  /** A check that gets a site of its own. If it fails, the tails of the nodes' logs are shown. */
   static check(claim: string, run: (site: Site) => Promise<string>): Check {
     return [
       claim,
@@ -103,7 +106,7 @@ export class Site {
     ]
   }
 
-  /** A namespace without cables, which ends with the site. */
+  /** Creates an unconnected namespace, which is removed with the site. */
   async namespace(): Promise<Namespace> {
     const namespace = await Namespace.make()
     this.#namespaces.push(namespace)
@@ -111,7 +114,7 @@ export class Site {
   }
 
   /**
-   * A machine whose card `wire` is on the switch, at `addressOf(number)`. Its default route leads there too.
+   * A machine whose interface `wire` is on the switch, at `addressOf(number)`. Its default route leads there too.
    * @param number 1–249
    */
   async machine(number: number): Promise<Namespace> {
@@ -129,7 +132,9 @@ export class Site {
     return [...machine.prefix, 'unshare', '--mount', 'sh', '-c', mount, join(this.directory, 'resolv.conf')]
   }
 
-  /** Starts a node, with the data that a node of this name has left. A cluster that it founds has two partitions. */
+  /**
+   * Starts a node, with the data that a node of this name has left. A cluster that it bootstraps has two partitions.
+   */
   start(machine: Namespace, name: string, args: readonly string[], environment: Record<string, string> = {}): SiteNode {
     const words = ['start', '--name', name, '--data', join(this.directory, name), ...args]
     const variables = { GOKEYDB_CLUSTER_NODES: '2', ...environment }
@@ -139,7 +144,7 @@ export class Site {
   }
 }
 
-/** Waits until all are ready, and returns the id of their cluster. Throws if they are in several. */
+/** Waits until all nodes are ready, and returns the id of their cluster. Throws if they are in several. */
 export async function oneCluster(nodes: readonly SiteNode[]): Promise<string> {
   for (const node of nodes) await node.ready()
   const ids = new Set(await Promise.all(nodes.map(async (node) => (await node.status()).clusterId)))

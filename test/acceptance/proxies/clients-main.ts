@@ -59,7 +59,7 @@ async function main(all: boolean, words: readonly string[]): Promise<number> {
   if (clients.length === 0) throw new UsageError(`no client has ${words.join(' or ')} in its name`)
   const missing: string[] = []
   const failures: string[] = []
-  // This is about how clients and proxies speak HTTP. `main.ts` tests tokens through proxies.
+  // This suite tests how clients and proxies speak HTTP. `main.ts` tests tokens through proxies.
   const nodes = await Nodes.start(1, ['--insecure'])
   const proxies: Proxy[] = []
   try {

@@ -7,7 +7,7 @@ import { isInstalled } from './proxies.js'
 /** A real HTTP client, used by a program in `test/acceptance/proxies/clients`. */
 export interface Client {
   readonly name: string
-  /** Checks whether it is installed. */
+  /** Checks whether the client is installed. */
   readonly isThere: () => boolean
   /** The command that installs the client. */
   readonly origin: string

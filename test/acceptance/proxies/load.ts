@@ -7,7 +7,7 @@ const CLIENT_COUNT = 8
  */
 const PAUSE_MS = 20
 
-/** Concurrent clients. Each one sets its own key and reads it back, again and again, until `stop` is called. */
+/** Concurrent clients. Each one sets its own key and reads it back, in a loop, until `stop` is called. */
 export class Load {
   readonly #url: string
   readonly #headers: Readonly<Record<string, string>>
@@ -27,7 +27,7 @@ export class Load {
     return this.#requestCount
   }
 
-  /** Wrong and missing answers, with the time of each. */
+  /** Wrong and missing responses, with the time of each. */
   get failures(): readonly string[] {
     return this.#failures
   }

@@ -5,7 +5,7 @@ import { Nodes } from './nodes.js'
 import { isInstalled, PAGE_PROXIES, startProxy } from './proxies.js'
 import type { ProxyKind } from './proxies.js'
 
-const USAGE = `npm run suite -- proxies [NAME …]    three nodes behind each proxy of docs/how-to/behind-a-proxy.md, configured as that page says
+const USAGE = `npm run suite -- proxies [NAME …]    three nodes behind each proxy of docs/how-to/reverse-proxy.md, configured as that page says
   each node is stopped and started again, while requests go through the proxy; ends with 1 where one of them fails,
   or where one without a token is served`
 
@@ -14,8 +14,8 @@ const REQUESTS_MIN = 1000
 const FAILURES_SHOWN_MAX = 10
 
 /**
- * The nodes trust their own machine here, so only the proxy's header keeps a stranger out.
- * @returns the number of requests that were not refused
+ * The nodes trust their own machine here, so only the proxy's header keeps an unauthenticated client out.
+ * @returns the number of requests that were not rejected
  */
 async function tryWithoutToken(kind: ProxyKind, url: string): Promise<number> {
   let count = 0

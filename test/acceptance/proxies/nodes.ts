@@ -5,8 +5,8 @@ import { ask, eventually, freePorts, NodeProcess, setKey, temporaryDirectory } f
 const READY_MS_MAX = 60_000
 
 /**
- * Nodes of one configuration file on the loopback address, each with a copy of all data. They start and stop as under a
- * service manager.
+ * Nodes of one configuration file on the loopback address, each with a replica of every partition. They start and stop
+ * as under a service manager.
  */
 export class Nodes {
   readonly ports: readonly number[]

@@ -2,7 +2,7 @@ import { PAGE_PROXIES } from './proxies.js'
 import type { ProxyKind } from './proxies.js'
 
 /**
- * Proxies that docs/how-to/behind-a-proxy.md does not describe, each in front of a single node. tinyproxy (1.11.1) is
+ * Proxies that docs/how-to/reverse-proxy.md does not describe, each in front of a single node. tinyproxy (1.11.1) is
  * not tested: it closes each connection without a `Connection: close` header, so Node.js' agent sends its next request
  * on the closed connection, whatever the server is.
  */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-const PAGE = 'docs/how-to/behind-a-proxy.md'
+const PAGE = 'docs/how-to/reverse-proxy.md'
 
 /** The ports that the proxy and the three nodes listen on, in the example proxy configurations in `PAGE`. */
 const PROXY_PORT = '8000'

@@ -16,7 +16,7 @@ export interface ProxyKind {
   readonly configuration: (port: number, nodePorts: readonly number[], directory: string) => string
 }
 
-/** The proxies whose configurations are in docs/how-to/behind-a-proxy.md. */
+/** The proxies whose configurations are in docs/how-to/reverse-proxy.md. */
 export const PAGE_PROXIES: readonly ProxyKind[] = [
   {
     name: 'nginx',

@@ -9,13 +9,13 @@ import { Program } from '../redis/programs.js'
 import type { RunOptions } from '../redis/programs.js'
 import { Cluster } from '../store/cluster.js'
 
-/** The libraries wait for ever. */
+/** The timeout for one application, because the libraries would wait forever. */
 const RUN_MS_MAX = 90_000
 
 /** Where the applications and the guide's examples can import the libraries. */
 export const appsFolder = async (): Promise<string> => join(await packagesOf('queues'), 'apps')
 
-/** Runs a program in that folder to its end. @returns what it has printed */
+/** Runs a program in `appsFolder` to completion. @returns its output */
 export async function runApplication(name: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
   // `timeout` also ends the workers that the program has started.
   const limited = ['-s', 'KILL', String(RUN_MS_MAX / 1000), name, ...args]
@@ -40,7 +40,7 @@ export function examplesUnder(heading: string, addresses: readonly string[]): st
   return blocks
 }
 
-/** What an example promises in its comments. */
+/** The output that an example's comments predict. */
 export const promised = (code: string): string[] =>
   [...code.matchAll(/(?:\/\/|#) prints (.*)$/gm)].map(([, line = '']) => line)
 

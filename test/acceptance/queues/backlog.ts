@@ -66,7 +66,9 @@ class Side {
     return this.#queue.getJobCountByTypes('waiting')
   }
 
-  /** Runs a worker until it has completed so many jobs. It then finishes those that it has, which are not counted. */
+  /**
+   * Runs a worker until it has completed `jobCount` jobs. Jobs still active at that point are finished but not counted.
+   */
   async process(jobCount: number): Promise<Sample> {
     const options = { connection: this.#connection, concurrency: CONCURRENCY, autorun: false }
     const worker = new this.#bullMq.Worker('jobs', async () => {}, options)
@@ -95,7 +97,10 @@ class Side {
   }
 }
 
-/** The backlog is worked off in slices. Between them, a second cluster processes jobs that it has just got. */
+/**
+ * Processes the backlog in slices. Between slices, a second cluster without a backlog processes fresh jobs for
+ * comparison.
+ */
 async function withBacklog(
   bullMq: BullMq,
   backlogCount: number,

@@ -1,6 +1,6 @@
 import { importFrom } from '../fetched.js'
 
-/** What is used of BullMQ, which the compiler does not have. */
+/** The subset of BullMQ's API that the tests use. The package is not installed at compile time. */
 export interface Job {
   readonly id: string
 }

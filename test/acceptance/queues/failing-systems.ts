@@ -11,14 +11,14 @@ export const MASTER_NAME = 'mymaster'
 /** A system whose master can be killed. Its servers are known by their index. */
 export interface FailingSystem {
   readonly sentinelPorts: readonly number[]
-  /** Each begins a change, and does not wait for its end. */
+  /** Steps that grow the system. Each starts a change without waiting for it to finish. */
   readonly growth: ReadonlyArray<() => Promise<unknown>>
   /** The server that is the queue's master now. @throws {Error} if there is none */
   master(): Promise<number>
   kill(index: number): Promise<unknown>
   /** Starts a killed server again, and waits until the system may lose another. */
   revive(index: number): Promise<void>
-  /** Waits until all changes have ended, and says what the system has become. */
+  /** Waits until all changes have finished, and describes the resulting system. */
   settle(): Promise<string>
   stop(): Promise<unknown>
 }
@@ -94,8 +94,8 @@ export async function startGrowingCluster(): Promise<FailingSystem> {
 }
 
 /**
- * One master, two replicas and three sentinels, with fsync for every write. It is treated kindly: no sentinel is
- * killed, a killed master returns as a replica, and the next kill waits until both replicas follow.
+ * One master, two replicas and three sentinels, with fsync for every write. The conditions are favourable: no sentinel
+ * is killed, a killed master returns as a replica, and the next kill waits until both replicas follow.
  */
 export async function startRedisWithSentinel(): Promise<FailingSystem> {
   const directory = temporaryDirectory()

@@ -22,7 +22,8 @@ const PATIENCE_MS = 300_000
 const bullMq = await loadBullMq()
 
 /**
- * A producer and a worker for each sentinel, which they ask first. With GoKeyDB, some clients so lose their own node.
+ * A producer and a worker for each sentinel, which they query first. With GoKeyDB, some clients thus lose their own
+ * node.
  */
 class Application {
   readonly acknowledged = new Set<string>()
@@ -50,11 +51,11 @@ class Application {
     const options = { concurrency: JOBS_AT_ONCE_PER_WORKER, maxStalledCount: killCount + 1 }
     this.#queues = connections.map((connection) => new bullMq.Queue('jobs', { connection }))
     this.#workers = connections.map((connection) => new bullMq.Worker('jobs', work, { connection, ...options }))
-    // They reconnect by themselves.
+    // The clients reconnect by themselves.
     for (const client of [...this.#queues, ...this.#workers]) client.on('error', () => {})
   }
 
-  /** Adds the jobs from `first` to before `end`. One that is refused is counted, and not tried again. */
+  /** Adds the jobs in [`first`, `end`). A rejected job is counted and not retried. */
   add(first: number, end: number): Promise<void> {
     const numbers = Array.from({ length: end - first }, (_, index) => first + index)
     return each(numbers, ADDS_AT_ONCE, async (number) => {

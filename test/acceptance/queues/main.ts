@@ -37,7 +37,7 @@ async function testExample(): Promise<string> {
   return 'passes, and ends by itself'
 }
 
-/** Runs an example with workers, which never ends, until it has printed what it promises. */
+/** Runs an example with workers, which never exits, until it has printed the expected output. */
 async function workerExample(code: string, environment = {}): Promise<string> {
   const program = new Program(process.execPath, [await save(code)], { environment })
   const due = promised(code)

@@ -13,11 +13,11 @@ export interface Target {
 /** Checks run one after another, and each may empty the server. */
 export interface Check {
   readonly claim: string
-  /** Returns what it has seen, in a few words. @throws {Error} if the claim does not hold */
+  /** Returns a short summary. @throws {Error} if the claim does not hold */
   run: (target: Target) => Promise<string>
 }
 
-/** The addresses in turn. */
+/** Picks an address round-robin. */
 export const addressAt = ({ addresses }: Target, index: number): string => addresses[index % addresses.length] as string
 
 export function hostAndPort(address: string): [host: string, port: string] {

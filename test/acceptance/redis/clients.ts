@@ -8,7 +8,7 @@ const BURST_COUNT = 2000
 const SCANNED_KEYS = upTo(300)
   .map((number) => `scanned:${number}`)
   .sort()
-/** The largest value, with every byte in it. */
+/** A value of the maximum size that contains all 256 byte values. */
 const LARGE = Buffer.alloc(1024 * 1024, Buffer.from(upTo(256).map((number) => number - 1)))
 
 async function distinct(pages: AsyncIterable<string[]>): Promise<string[]> {

@@ -9,7 +9,10 @@ interface IoRedisQueue extends Record<'set' | 'get' | 'incr' | 'decr', (...words
   exec: () => Promise<Array<[Error | null, unknown]> | null>
 }
 
-/** What we use of ioredis. The packages are not there when this is compiled, so their own types cannot be used. */
+/**
+ * The subset of ioredis' API that the tests use. The packages are not installed at compile time, so their own types
+ * cannot be used.
+ */
 export interface IoRedis
   extends
     Record<'set' | 'get' | 'mset' | 'watch' | 'flushall' | 'quit', Command<string | null>>,
@@ -29,7 +32,7 @@ interface NodeRedisQueue extends Record<'set' | 'get' | 'incr', (...words: Word[
   exec: () => Promise<unknown[]>
 }
 
-/** What we use of node-redis. */
+/** The subset of node-redis' API that the tests use. */
 export interface NodeRedis
   extends
     Record<'get' | 'watch' | 'flushAll' | 'clientGetName', Command<string | null>>,
@@ -76,7 +79,7 @@ export class Connections {
     for (const close of this.#closers) close()
   }
 
-  /** Rejects at the first trouble, because the clients themselves would try again for ever. */
+  /** Rejects at the first error or reconnect, because the clients themselves would retry forever. */
   #ready(client: IoRedis | NodeRedis): Promise<unknown> {
     return new Promise((resolve, reject) => {
       client.on('ready', resolve)
@@ -102,7 +105,7 @@ export async function withConnections<Result>(use: (connections: Connections) =>
   }
   try {
     const result = await use(connections).catch((error: unknown) => {
-      expectNoTrouble() // it is the likelier cause
+      expectNoTrouble() // a connection error is the likelier cause
       throw error
     })
     expectNoTrouble()
@@ -112,7 +115,7 @@ export async function withConnections<Result>(use: (connections: Connections) =>
   }
 }
 
-/** The message with which a command is refused. @throws {Error} if it is not refused */
+/** The message with which a command is rejected. @throws {Error} if the command succeeds */
 export function refusal(reply: Promise<unknown>): Promise<string> {
   return reply.then(
     (value) => {

@@ -8,13 +8,13 @@ import type { IoRedis } from './connections.js'
 
 const COUNTER = 'counter'
 const COUNTING_CLIENT_COUNT = 10
-/** So many increments are acknowledged before each kill, and after it while the node is still dead. */
+/** This many increments are acknowledged before each kill, and after it while the node is still dead. */
 const INCREMENTS_PER_PHASE = 200
 const WORKER_COUNT = 6
-/** So many rounds the application makes before, between and after the changes. */
+/** The number of rounds that the application runs before, between and after the changes. */
 const ROUNDS_PER_PHASE = 60
 
-/** Loops that run side by side until they are stopped, or one of them fails. */
+/** Loops that run concurrently until they are stopped, or one of them fails. */
 class Loops {
   roundCount = 0
   #running = true
@@ -46,7 +46,7 @@ class Loops {
   }
 }
 
-/** The master that confirms a read of the counter, and its term: the read's own trace says so. */
+/** The master that confirms a read of the counter, and its term, according to the read's trace. */
 async function masterOfCounter(url: string): Promise<{ master: string | undefined; term: number }> {
   const response = await fetch(`${url}/get?key=${COUNTER}`, { headers: { 'x-timing': '1' } })
   expect.is(response.status, 200, await response.text())
@@ -55,8 +55,8 @@ async function masterOfCounter(url: string): Promise<{ master: string | undefine
 }
 
 /**
- * The counter's master is node2, which gets its masterships back after each start. If an acknowledged increment were
- * lost, its sum would be answered a second time; if one were applied twice, the counter would end too high.
+ * The counter's master is node2, which regains leadership after each start. If an acknowledged increment were lost, its
+ * sum would be returned a second time; if one were applied twice, the counter would end too high.
  */
 async function countThroughKills(target: Target, killCount: number): Promise<string> {
   const cluster = clusterOf(target)
@@ -116,7 +116,7 @@ async function countThroughKills(target: Target, killCount: number): Promise<str
 }
 
 /**
- * One user of a shop, who checks every answer: a session, a counter, a cart with a tag, and an account in database 1.
+ * One user of a shop, who checks every reply: a session, a counter, a cart with a tag, and an account in database 1.
  */
 function shopper(name: string, client: IoRedis, accounts: IoRedis): () => Promise<void> {
   let round = 0

@@ -42,7 +42,7 @@ async function printed(code: string, target: Target, nodeIndex: number): Promise
   return out.trimEnd().split('\n')
 }
 
-/** What an example promises in its comments `// prints …`. */
+/** The output that an example's `// prints …` comments predict. */
 const promised = (code: string): string[] => [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line = '']) => line)
 
 /** Runs an example three times as a web server, each with another node. */
@@ -78,7 +78,7 @@ async function withServers(code: string, target: Target, use: (urls: string[]) =
   }
 }
 
-/** The cluster of the test stands for `npm start`. */
+/** The test cluster replaces the guide's `npm start`. */
 async function firstCommands(code: string, target: Target): Promise<string> {
   const [start = '', command = '', ...more] = code.trimEnd().split('\n')
   expect.equal([start.replace(/ *#.*/, ''), more], ['npm ci && npm start', []])

@@ -25,7 +25,8 @@ async function release(lock: Lock): Promise<void> {
 }
 
 /**
- * Contenders on all nodes raise a counter by reading and then writing it, which loses updates unless the lock excludes.
+ * Contenders on all nodes increment a counter by reading and then writing it, which loses updates unless the lock
+ * provides mutual exclusion.
  */
 async function contend(Redlock: Redlock, clients: readonly IoRedis[]): Promise<void> {
   let holderCount = 0
@@ -44,7 +45,7 @@ async function contend(Redlock: Redlock, clients: readonly IoRedis[]): Promise<v
   expect.is(await clients[0]?.get('guarded'), String(clients.length * TURN_COUNT))
 }
 
-/** A lock on several keys takes all or none; only its holder extends or releases it; it ends by itself. */
+/** A lock on several keys takes all or none; only its holder extends or releases it; it expires by itself. */
 async function holdAndLose(Redlock: Redlock, mine: IoRedis, theirs: IoRedis): Promise<void> {
   const [me, them] = [new Redlock([mine], ONCE), new Redlock([theirs], ONCE)]
   const both = await me.acquire(['{r}a', '{r}b'], LONG_MS)

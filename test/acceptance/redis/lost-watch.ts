@@ -1,4 +1,4 @@
-/** The warning about `WATCH` in docs/how-to/redis-failover.md, and its code. */
+/** Tests the warning about `WATCH` in docs/how-to/redis-failover.md, and its code. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
@@ -27,7 +27,7 @@ function importGuide(): Promise<Guide> {
   return import(`data:text/javascript,${encodeURIComponent(code)}`) as Promise<Guide>
 }
 
-/** What we use of valkey-glide. */
+/** The subset of valkey-glide's API that the tests use. */
 interface Glide {
   Logger: { init(level: 'off'): void }
   Batch: new (isAtomic: boolean) => { set(key: string, value: string): unknown }

@@ -61,7 +61,7 @@ async function startCluster(): Promise<Target> {
   return { cluster, addresses: cluster.urls.map((url) => new URL(url).host) as [string, string, string] }
 }
 
-/** Runs a check and prints its verdict. Redis clients wait for ever, so it has a time limit. */
+/** Runs a check and prints its result. Redis clients wait for ever, so it has a time limit. */
 async function passes({ claim, run }: Check, target: Target): Promise<boolean> {
   const startMs = performance.now()
   const late = new Promise<never>((_, reject) => {

@@ -22,7 +22,7 @@ export interface RunOptions {
   readonly environment?: Readonly<Record<string, string>>
 }
 
-/** Its message says what to install. */
+/** A required program is missing. The message says what to install. */
 export class NotInstalled extends Error {}
 
 /** @throws {NotInstalled} if one of Debian's programs is missing */

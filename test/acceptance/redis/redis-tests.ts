@@ -11,8 +11,8 @@ const RUN = resolve('test/acceptance/redis/redis-tests/run')
 const NODE_INDEXES = { 'a slave': 0, 'the master': 1 } as const
 
 /**
- * A file in Redis' `tests/unit`, and how many of its tests pass, so that none is skipped unnoticed.
- * `slow` matches those that send thousands of commands one by one, or only sleep. Tcl has to read it too.
+ * A file in Redis' `tests/unit`, and how many of its tests pass, so that none is skipped unnoticed. `slow` matches
+ * those that send thousands of commands one by one, or only sleep. The pattern must also be valid in Tcl.
  */
 type File = readonly [name: string, passedCount: number, slow?: RegExp]
 
@@ -27,7 +27,9 @@ const FILES: readonly File[] = [
   ['protocol', 19],
   ['quit', 3]
 ]
-/** They fill large collections one element at a time, which takes minutes. Only the suite redis-types runs them. */
+/**
+ * These files fill large collections one element at a time, which takes minutes. Only the suite redis-types runs them.
+ */
 const COLLECTION_FILES: readonly File[] = [
   ['type/hash', 70],
   ['type/list', 217],

@@ -1,6 +1,7 @@
 /**
- * `npm run suite -- sentinel`: the three clients of docs/how-to/redis-failover.md count side by side while their node
- * is restarted, killed and frozen. They have a token for their own keys only. The last line is `N passed, N failed`.
+ * `npm run suite -- sentinel`: the three clients of docs/how-to/redis-failover.md increment counters concurrently while
+ * their node is restarted, killed and frozen. They have a token for their own keys only. The last line is `N passed, N
+ * failed`.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,11 +13,11 @@ import { packagesFolder } from './packages.js'
 import { Program, run } from './programs.js'
 
 const REDIS_PY = 'redis-py=7.4.0'
-/** After each fault, every client must count this often. */
+/** After each fault, every client must complete this many increments. */
 const STEP_COUNT = 20
 const PAUSE_MS_MAX = 30_000
 
-/** Each prints its node, and then a line for each `INCR`: the time in ms, and the count or `failed`. */
+/** Each client loop prints its node, and then a line for each `INCR`: the time in ms, and the count or `failed`. */
 const JS_LOOP = `
 console.log(/gokeydb_node:(\\w+)/.exec(await redis.info('server'))[1])
 for (;;) {
@@ -55,7 +56,7 @@ async function clientOf(name: string, program: string, { urls }: Cluster): Promi
   return { name, program, file }
 }
 
-/** A client that counts one key up, one command at a time. */
+/** A client that increments one key, one command at a time. */
 class Counter {
   readonly name: string
   readonly key: string
@@ -100,7 +101,7 @@ interface Scenario {
   readonly claim: string
   /** How many commands a client may send again after they took effect. */
   twiceCountMax(client: string): number
-  /** All clients are at node1 when this begins. */
+  /** Injects the fault. All clients are connected to node1 at the start. */
   run(cluster: Cluster, allGoOn: () => Promise<unknown>): Promise<void>
 }
 
@@ -149,7 +150,7 @@ const SCENARIOS: readonly Scenario[] = [
 
 let keyCount = 0
 
-/** On a busy machine, a client may take its first sentinel for frozen. It is then started again. */
+/** On a busy machine, a client may time out on its first sentinel. The client is then restarted. */
 async function startAtNode1(client: Client, token: string, attemptCount = 3): Promise<Counter> {
   const counter = new Counter(client, `count:${++keyCount}`, token)
   const { program } = counter

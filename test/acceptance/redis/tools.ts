@@ -4,7 +4,7 @@ import type { Check, Target } from './checks.js'
 import { run } from './programs.js'
 
 const PIPED_KEY_COUNT = 2000
-/** What redis-benchmark sends of each command unless `-n` says otherwise. */
+/** redis-benchmark's default number of requests per command (`-n`). */
 export const BENCHMARK_DEFAULT_REQUEST_COUNT = 100_000
 
 function addressFlags(target: Target, nodeIndex: number): string[] {
@@ -13,8 +13,8 @@ function addressFlags(target: Target, nodeIndex: number): string[] {
 }
 
 /**
- * What redis-cli prints. It only warns about a refused `HELLO` or `SELECT`, so a warning is a failure here, as an error
- * reply is.
+ * Runs redis-cli and returns its output. redis-cli only warns about a rejected `HELLO` or `SELECT`, so a warning is a
+ * failure here, as an error reply is.
  */
 async function cli(target: Target, nodeIndex: number, args: readonly string[], input = ''): Promise<string> {
   const { out, output } = await run('redis-cli', [...addressFlags(target, nodeIndex), '-e', ...args], { input })
@@ -78,7 +78,7 @@ export const CLI_CHECKS: readonly Check[] = [
   { claim: 'redis-cli loads keys with --pipe, and finds them with --scan, --bigkeys and --memkeys', run: survey }
 ]
 
-/** redis-benchmark ends with 1 at the first error reply. Without `-r`, all its increments go to one key. */
+/** redis-benchmark exits with 1 at the first error reply. Without `-r`, all its increments go to one key. */
 export function benchmarkCheck(requestCount: number): Check {
   const args = [
     '-t',

@@ -1,4 +1,4 @@
-/** What Deno and Bun run. It must end by itself, so a closed database may leave nothing behind. */
+/** The program that Deno and Bun run. It must exit by itself, so a closed database may leave no open handles. */
 import { runCases } from './run-cases.js'
 
 const failures = await runCases(process.argv[2] ?? '')

@@ -29,7 +29,7 @@ const LIMIT_MS = 1_800_000
  */
 const RATIO_MAX = 2
 
-/** One change of the cluster, and how long it took until all copies were in their places. */
+/** One change of the cluster, and how long it took until all replicas were in place. */
 interface Timed {
   readonly change: string
   readonly seconds: number
@@ -43,8 +43,8 @@ interface Timed {
 /**
  * `npm run suite -- moves [--partitions N] [--keys N] [--value-bytes N] [--rate N]`: measures changes to a four-node
  * cluster with a lot of data. One node is lost, one joins, the number of partitions doubles and halves, and one node
- * leaves. All this happens twice: first without load, which shows the time for copying, and then with half of the
- * cluster's maximum load.
+ * leaves. All this happens twice: first without load, which shows the time for snapshot transfers, and then with half
+ * of the cluster's maximum load.
  * @returns whether all targets were reached
  */
 export async function reportMoves(options: Options, say: (line: string) => void): Promise<boolean> {
@@ -192,7 +192,7 @@ export async function scaleTo(nodes: JoinedNodes, partitions: number, limitMs = 
 }
 
 /**
- * Measures the maximum rate: sets and gets answered per second in a closed loop, where each answer triggers the next
+ * Measures the maximum rate: sets and gets completed per second in a closed loop, where each response triggers the next
  * request.
  */
 async function peak(nodes: JoinedNodes, ledger: Ledger): Promise<number> {

@@ -39,7 +39,7 @@ export const scalingOptionsDefault: ScalingOptions = {
 }
 
 /**
- * The name of the phase whose latencies are not judged, because each process takes a CPU core away from the running
+ * The name of the phase whose latencies are not checked, because each process takes a CPU core away from the running
  * nodes while it starts.
  */
 const STARTING = 'new nodes start'

@@ -4,7 +4,9 @@ export interface Figures {
   readonly heapMib: number
   readonly timers: number
   readonly descriptors: number
-  /** Number of peers about which the node stores something. Nodes that the test has killed for good are not counted. */
+  /**
+   * Number of peers about which the node stores something. Nodes that the test has killed permanently are not counted.
+   */
   readonly peers: number
   /** Number of members in the cluster map. */
   readonly members: number

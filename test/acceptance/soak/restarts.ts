@@ -8,7 +8,7 @@ const SAY_EVERY = 10
 
 /**
  * Kills and restarts one of two nodes again and again, as fast as it starts. Measures the other node's memory and data
- * after each restart, and returns a line for each figure that grew (`docs/internals/measured.md`,
+ * after each restart, and returns a line for each figure that grew (`docs/internals/measurements.md`,
  * "Memory after restarts of other nodes").
  */
 export async function restart(count: number, say: (line: string) => void): Promise<string[]> {

@@ -13,7 +13,7 @@ import type { Holdings } from './probe.js'
 const NODES = 5
 const PARTITIONS = 4
 const KEYS = 2000
-/** Requests that are sent each second, even if earlier ones have no answer yet. */
+/** Requests that are sent each second, even if earlier ones are still in flight. */
 const PER_SECOND = 50
 /**
  * Time between two machine losses, in ms. A short run shortens it, so as to lose `LOSSES_MIN` machines, enough to show
@@ -21,11 +21,11 @@ const PER_SECOND = 50
  */
 const LOSS_EVERY_MS = 180_000
 const LOSSES_MIN = 6
-/** After a machine is replaced, the cluster must have all copies again within this time in ms. */
+/** After a machine is replaced, the cluster must have all replicas again within this time in ms. */
 const WHOLE_MS = 120_000
 /**
  * The limit instead of `WHOLE_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms` before
- * it replaces the copies.
+ * it replaces the replicas.
  */
 const REPLACED_MS = 300_000 + WHOLE_MS
 /** Runs shorter than this many minutes skip the last of `WAYS`, which takes too long. */
@@ -47,9 +47,9 @@ const WAYS = [
 ] as const
 
 /**
- * Runs real nodes under a steady load. One node after another is lost for good and replaced, and each time the cluster
- * has to restore all copies by itself. The targets: no request fails after one retry, no acknowledged write is lost,
- * and a surviving node's memory and data do not grow.
+ * Runs real nodes under a steady load. One node after another is permanently lost and replaced, and each time the
+ * cluster has to restore all replicas by itself. The targets: no request fails after one retry, no acknowledged write
+ * is lost, and a surviving node's memory and data do not grow.
  * @param say gets the output for the user, line by line
  * @returns the targets that were missed
  */
@@ -138,7 +138,7 @@ async function declareGone(nodes: JoinedNodes, name: string): Promise<void> {
 }
 
 /**
- * Waits until every partition has three copies on the running nodes, and each node reports a failure tolerance of at
+ * Waits until every partition has three replicas on the running nodes, and each node reports a failure tolerance of at
  * least 1.
  */
 async function isWhole(nodes: JoinedNodes, limitMs: number): Promise<void> {

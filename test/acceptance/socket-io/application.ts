@@ -6,7 +6,7 @@ import { expect } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { importFrom } from '../fetched.js'
 
-/** What is used of the packages, which the compiler does not have. */
+/** The subset of the packages' API that the test uses. They are not installed at compile time. */
 interface RedisClient extends EventEmitter {
   connect(): Promise<unknown>
   ping(): Promise<unknown>
@@ -39,7 +39,7 @@ const MESSAGE_COUNT = 50
 async function connectRedis(client: 'ioredis' | 'node-redis', url: string): Promise<RedisClient> {
   const redis =
     client === 'ioredis' ? new Redis(url, { lazyConnect: true, maxRetriesPerRequest: null }) : createClient({ url })
-  await redis.on('error', () => {}).connect() // it reconnects by itself
+  await redis.on('error', () => {}).connect() // the client reconnects by itself
   return redis
 }
 
@@ -108,7 +108,7 @@ export class Application {
     return new Application(`the ${adapter} adapter with ${client}`, instances)
   }
 
-  /** Whether these servers have their subscriptions, and each counts exactly them. */
+  /** Whether these servers have their subscriptions, and each reports the right server count. */
   async isConnected(servers: readonly number[]): Promise<boolean> {
     const instances = this.#instances.filter((_, at) => servers.includes(at))
     await Promise.all(instances.flatMap(({ redis }) => redis.map((each) => each.ping())))
@@ -117,8 +117,8 @@ export class Application {
   }
 
   /**
-   * Each of these servers sends to all and to each room, and lists their sockets. Nothing is tried twice.
-   * @throws {Error} if a message or a socket is missing, doubled or out of order
+   * Each of these servers sends to all and to each room, and lists their sockets. Nothing is retried.
+   * @throws {Error} if a message or a socket is missing, duplicated or out of order
    */
   async check(servers: readonly number[]): Promise<string> {
     const instances = this.#instances.filter((_, at) => servers.includes(at))

@@ -16,7 +16,7 @@ for (const adapter of ['plain', 'sharded'] as const)
 
 let [passed, failed] = [0, 0]
 
-/** @param isSettled false if a node has just gone or come, which the others have to notice first */
+/** @param isSettled false if a node has just stopped or started, which the others have to notice first */
 async function check(when: string, servers: readonly number[], isSettled = true): Promise<void> {
   for (const application of applications) {
     const claim = `${application.name}, ${when}`

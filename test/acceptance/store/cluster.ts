@@ -6,8 +6,8 @@ import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '..
 const CHECK_EVERY_MS = 200
 
 /**
- * Real nodes of one file, each with a copy of every partition from the start. A node keeps its address when it is
- * started again.
+ * Real nodes from one configuration file, each with a replica of every partition from the start. A node keeps its
+ * address when it is started again.
  */
 export class Cluster {
   readonly urls: readonly string[]
@@ -23,7 +23,7 @@ export class Cluster {
   }
 
   /**
-   * Returns when the cluster takes transactions, and may lose a node.
+   * Returns when the cluster accepts transactions and tolerates the loss of a node.
    * @param masterIndex the node that is the preferred master of all partitions
    * @param flags further flags for every node
    */
@@ -103,7 +103,7 @@ export class Cluster {
     return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length] as string)
   }
 
-  /** A client that is patient enough for a busy machine. */
+  /** A client with timeouts long enough for a busy machine. */
   client(firstIndex = 0): Client {
     return new Client({ urls: this.urlsFrom(firstIndex), timeoutMs: 120_000 })
   }
@@ -130,7 +130,7 @@ export class Cluster {
     await this.#nodes[index]?.kill()
   }
 
-  /** Stops a node as a process manager does, and waits until it has ended. */
+  /** Stops a node as a process manager does, and waits until it has exited. */
   async terminate(index: number): Promise<void> {
     const node = this.#nodes[index] as NodeProcess
     node.signal('SIGTERM')
@@ -144,7 +144,7 @@ export class Cluster {
     await node.ready()
   }
 
-  /** @throws {Error} if a node has ended by itself */
+  /** @throws {Error} if a node has exited by itself */
   async stop(): Promise<void> {
     const crashed = this.#nodes.find(({ exit }) => exit !== undefined && exit.signal !== 'SIGKILL')
     await Promise.all(this.#nodes.map((node) => node.kill()))

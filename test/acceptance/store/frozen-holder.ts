@@ -6,8 +6,8 @@ import { urlFlags, withCluster } from './cluster.js'
 
 const GOKEYDB = `"${process.execPath}" "${MAIN}"`
 /**
- * Writes once, waits for the file `go`, and writes again. It gives up after two minutes, so that a failed check leaves
- * no process behind.
+ * A shell command that writes once, waits for the file `go`, and writes again. It times out after two minutes, so that
+ * a failed check leaves no process behind.
  */
 const FIRST = `${GOKEYDB} set {job}:result first --fenced && echo $GOKEYDB_LOCK_TOKEN > token.new && mv token.new token
   for i in $(seq 1200); do [ -e go ] && break; sleep 0.1; done
@@ -15,7 +15,7 @@ const FIRST = `${GOKEYDB} set {job}:result first --fenced && echo $GOKEYDB_LOCK_
 
 /**
  * `gokeydb lock` is frozen, so that it neither renews its lock nor stops its command. A second holder gets the lock and
- * writes. The first one's command then tries to write, and must be refused. When the first holder wakes, it must stop
+ * writes. The first one's command then tries to write, and must be rejected. When the first holder wakes, it must stop
  * its command and leave the second one's lock alone.
  */
 export function fenceFrozenHolder(ttlSeconds: number): Promise<string> {

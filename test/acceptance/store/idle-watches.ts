@@ -6,7 +6,7 @@ import { pause } from '../../waiting.js'
 import { withCluster } from './cluster.js'
 
 export interface IdleSizes {
-  /** Watched keys in all. They are dealt out to the connections, each of which is one request. */
+  /** The total number of watched keys. They are distributed over the connections, with one request per connection. */
   readonly watches: number
   readonly connections: number
   readonly partitions: number
@@ -16,12 +16,13 @@ export interface IdleSizes {
 
 const MEMORY_MIB_MAX = 100
 /**
- * What counts as no CPU, in percent of one core. It cannot be 0, since each connection gets a mark every eight seconds.
+ * The CPU use that counts as idle, in percent of one core. It cannot be 0, since each connection gets a progress mark
+ * every eight seconds.
  */
 const CPU_PERCENT_MAX = 2
 /** Before each measurement, the nodes get this many ms to finish compiling and collecting garbage. */
 const SETTLE_MS = 10_000
-/** So many watches are begun, or keys written, at a time. */
+/** How many watches are started, or keys written, concurrently. */
 const AT_ONCE = 25
 /** Linux counts CPU time in units of 10 ms (`USER_HZ`). */
 const MS_PER_TICK = 10
@@ -49,7 +50,7 @@ const lower = (one: Cost, other: Cost): Cost => ({
   cpuPercent: Math.min(one.cpuPercent, other.cpuPercent)
 })
 
-/** What each of these processes takes while no client does anything. */
+/** Measures the CPU and memory use of each process while all clients are idle. */
 async function idleCosts(pids: readonly number[], seconds: number): Promise<Cost[]> {
   await pause(SETTLE_MS)
   const [startMs, before] = [performance.now(), pids.map(cpuMs)]
@@ -60,7 +61,7 @@ async function idleCosts(pids: readonly number[], seconds: number): Promise<Cost
   }))
 }
 
-/** Starts a watch. @returns the kinds of its events, which grow as they come */
+/** Starts a watch. @returns a live list of the kinds of its events */
 function record(client: Client, keys: readonly string[], signal: AbortSignal): string[] {
   const kinds: string[] = []
   const read = async (): Promise<void> => {
@@ -105,8 +106,8 @@ export function costOfIdleWatches({ watches, connections, partitions, seconds }:
         200
       )
 
-      // Young processes still compile and have garbage, which would hide the cost of the watches. So the lower of two
-      // costs without them counts.
+      // New processes still compile and hold garbage, which would mask the cost of the watches. So the baseline is the
+      // lower of two measurements without watches.
       for (const stop of stops) stop.abort()
       const again = await idleCosts(cluster.pids, seconds)
       const pairs = before.map((cost, index) => [lower(cost, again[index] as Cost), after[index] as Cost] as const)

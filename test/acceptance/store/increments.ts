@@ -8,9 +8,9 @@ export interface IncrementSizes {
 }
 
 /**
- * Clients add 1 to a counter through all nodes, while the counter's master is killed. The increments are allowed in
- * portions, and each kill comes in the middle of one, so that every kill hits requests that are under way. Besides the
- * end, each sum from 1 on must be answered exactly once.
+ * Clients add 1 to a counter through all nodes, while the counter's master is killed. The increments are released in
+ * batches, and each kill comes in the middle of one, so that every kill hits requests in flight. The final value must
+ * be right, and each sum from 1 up must be returned exactly once.
  */
 export function countThroughKills({ increments, clients: clientCount, kills }: IncrementSizes): Promise<string> {
   return withCluster(1, async (cluster) => {

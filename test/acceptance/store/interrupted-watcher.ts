@@ -67,7 +67,7 @@ function startWriters(cluster: Cluster): () => Promise<string[]> {
       }
     })
   )
-  writers.catch(() => {}) // reported when they are stopped
+  writers.catch(() => {}) // errors are reported when the writers are stopped
   return async () => {
     isStopped = true
     await writers
@@ -80,7 +80,8 @@ const byKey = (changes: readonly string[]): string[] =>
   changes.toSorted((a, b) => (a.split(' ')[0] as string).localeCompare(b.split(' ')[0] as string))
 
 /**
- * `gokeydb watch` loses its connection again and again while keys change: in turn it is cut, and its node is killed.
+ * `gokeydb watch` loses its connection repeatedly while keys change: alternately the connection is cut or its node is
+ * killed.
  */
 export function watchThroughInterruptions(interruptions: number): Promise<string> {
   return withCluster(4, async (cluster) => {
@@ -115,7 +116,7 @@ export function watchThroughInterruptions(interruptions: number): Promise<string
         .client()
         .transact({ database: 0, operations: [{ op: 'set', key: 'feed:end', value: 'end' }] })
         .then(({ revision }) => made.push(`feed:end ${revision} end`))
-      // The comparison says more.
+      // Ignore a timeout: the comparison below gives a better error message.
       await eventually('the watcher has all changes', () => seen().length >= made.length, 60_000, 200).catch(() => {})
       expect.equal(lines().filter(({ kind }) => kind === 'reset').length, 0, 'the watcher was told "reset"')
       expect.equal(byKey(seen()), byKey(made), watcher.err)

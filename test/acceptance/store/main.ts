@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- store`: what transactions, locks, scans and watches promise, on three real nodes that are killed
- * and scaled meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
+ * `npm run suite -- store`: tests the guarantees of transactions, locks, scans and watches on three real nodes that are
+ * killed and scaled meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
 import { Options } from '../../support/options.js'
 import { runChecks } from '../checks.js'

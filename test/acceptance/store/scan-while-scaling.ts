@@ -13,7 +13,7 @@ const DIGITS = 9
 
 const keyOf = (index: number): string => `key:${String(index).padStart(DIGITS, '0')}`
 
-/** Sets keys that are spread over all partitions. To set one again does no harm. */
+/** Sets keys that are spread over all partitions. The writes are idempotent. */
 async function fill(cluster: Cluster, keyCount: number): Promise<void> {
   const client = cluster.client()
   await each(
@@ -43,7 +43,7 @@ function startScaling(url: string): NodeProcess {
 }
 
 /**
- * Two scans of database 0, one in each order, begin before `gokeydb scale 8`, go on while it runs, and end after it.
+ * Two scans of database 0, one in each order, begin before `gokeydb scale 8`, continue while it runs, and end after it.
  * They are slowed down if the plan takes longer than they would.
  */
 export function scanWhileScaling(keyCount: number): Promise<string> {

@@ -5,7 +5,10 @@ import { readScenario } from '../../../sim/scenario/index.js'
 const ROUNDS = 5
 const KINDS = ['set', 'get', 'local'] as const
 
-/** The median ms of each kind of request through the master and through another zone. One request runs at a time. */
+/**
+ * Measures the median latency in ms of each kind of request through the master and through another zone. One request
+ * runs at a time.
+ */
 async function measure(roundTripMs: number, hasLeases: boolean): Promise<string> {
   const requests = ['node1', 'node2'].flatMap((through) =>
     KINDS.flatMap((kind) =>

@@ -26,7 +26,7 @@ async function printed(...args: readonly string[]): Promise<string> {
   return command.out
 }
 
-/** Kills zone a, which has all masters and the coordinator. Its copies are rebuilt elsewhere, and then it returns. */
+/** Kills zone a, which has all masters and the coordinator. Its replicas are rebuilt elsewhere, and then it returns. */
 export async function loseZone(screenshot: string | undefined): Promise<string> {
   const [directory, port] = [temporaryDirectory(), await freePorts(2 * NAMES.length)]
   const urls = NAMES.map((_, index) => `http://127.0.0.1:${port + NAMES.length + index}`)
@@ -58,7 +58,7 @@ export async function loseZone(screenshot: string | undefined): Promise<string> 
       ({ zone, masters, replicas }) => replicas === PARTITIONS / 2 && masters === (zone === 'a' ? PARTITIONS / 2 : 0)
     )
   const acknowledged: string[] = []
-  /** The partitions that have acknowledged a write which began after the set was made. */
+  /** The partitions that have acknowledged a write which began after this `Set` was created. */
   let written = new Set<number>()
   const stopped = new AbortController()
   const write = async (writer: number): Promise<void> => {

@@ -7,10 +7,10 @@ import type { Load } from '../runner.js'
 import { range, timeOperations } from './common.js'
 import type { LoadShape } from './common.js'
 
-/** So many keys that each of twelve nodes is all but certain to be the master of one. */
+/** Enough keys that each of twelve nodes is all but certain to be the master of one. */
 const FAILOVER_KEY_COUNT = 64
 
-/** The size of the values that all keys of a system have, by its set request. */
+/** The size of the values that each system was preloaded with, keyed by its set request. */
 const preloadedBytes = new WeakMap<Work, number>()
 
 async function preloadKeys(set: Work, valueBytes: number): Promise<void> {

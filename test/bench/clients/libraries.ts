@@ -21,7 +21,7 @@ interface KeyValueClient {
   close(): Promise<void>
 }
 
-/** What is used of etcd3, which the compiler does not have. */
+/** The subset of etcd3's API that the benchmark uses. The package is not installed at compile time. */
 type Etcd3 = new (options: { hosts: string }) => {
   put(key: string): { value(value: string): PromiseLike<unknown> }
   get(key: string): PromiseLike<unknown>

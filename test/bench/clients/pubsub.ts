@@ -19,10 +19,10 @@ const BEHIND_COUNT_MAX = 2048
 const DRAIN_MS_MAX = 20_000
 const input = Buffer.alloc(1024 * 1024)
 
-/** Counts bytes, so that the clients take little of the machine. */
+/** A subscriber that only counts bytes, to keep the clients' CPU use low. */
 class Subscriber {
   readonly socket: Socket
-  /** Of messages. */
+  /** Bytes of messages received, excluding the subscription's confirmation. */
   receivedBytes = -CONFIRMATION_BYTES
 
   /** @param onBytes the bytes are valid only during the call */

@@ -77,7 +77,7 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     for (const [line, code] of codes) expect.is(await codeOf(line), code, line)
   })
 
-  test('count with 64 bits, and let keys end', async () => {
+  test('count with 64 bits, and let keys expire', async () => {
     expect.equal(
       [await outOf('incr n 9007199254740993'), await outOf('incr n -2')],
       ['9007199254740993\n', '9007199254740991\n']
@@ -123,7 +123,7 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     )
   })
 
-  test('watch from the present state, and go on from its position', async () => {
+  test('watch from the current state, and resume from its position', async () => {
     await outOf('set w 1 --db 8')
     const watcher = new NodeProcess(['watch', 'w', '--db=8', '--since=start', '--json', '--limit=2'], env)
     await eventually('the state is printed', () => watcher.out.includes('"current"'))

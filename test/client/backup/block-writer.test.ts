@@ -1,4 +1,4 @@
-/** The writer against a made-up cluster, which applies blocks in any order and fails as it is told. */
+/** Tests the block writer against a fake cluster, which applies blocks in any order and fails on command. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Prng } from '../../../src/base/index.js'
 import { BlockWriter } from '../../../src/client/backup/index.js'
@@ -66,7 +66,7 @@ suite('the writer of blocks', ({ test }) => {
     }
   })
 
-  test('has only a few requests under way, in slots of their own, and then takes no more keys', async () => {
+  test('has only a few requests in flight, in idempotency slots of their own, and then takes no more keys', async () => {
     const slots: number[] = []
     const cluster = clusterOf(({ slot }) => new Promise(() => void slots.push(slot)))
     const writer = new BlockWriter(cluster, { replace: true })
@@ -82,7 +82,7 @@ suite('the writer of blocks', ({ test }) => {
     expect.match((await adding) ?? '', 'given up')
   })
 
-  test('sends less at a time once the cluster refuses blocks', async () => {
+  test('sends less at a time once the cluster rejects blocks', async () => {
     const refused = new Set<number>()
     const cluster = clusterOf(({ sequence }) => {
       if (sequence % 8 !== 0 || refused.has(sequence)) return DONE
@@ -103,7 +103,7 @@ suite('the writer of blocks', ({ test }) => {
     )
   })
 
-  test('repeats a block unchanged, and at the next node if that one fails all blocks', async () => {
+  test('retries a block unchanged, and at the next node if that one fails all blocks', async () => {
     const sent: SentBlock[] = []
     const result = await writeOne((block, node) => {
       sent.push(block)
@@ -112,7 +112,7 @@ suite('the writer of blocks', ({ test }) => {
     expect.equal([result, sent], [1, [sent[0], sent[0]]])
   })
 
-  test('repeats only the blocks that have failed', async () => {
+  test('retries only the blocks that have failed', async () => {
     const sequences: number[] = []
     const cluster = clusterOf(({ sequence }) =>
       sequences.push(sequence) === 2 ? failed('overloaded', 'unchanged') : DONE
@@ -122,7 +122,7 @@ suite('the writer of blocks', ({ test }) => {
     expect.equal([(await writer.end()).writtenCount, sequences], [3, [1, 2, 3, 2]])
   })
 
-  test('gives a late block a new deadline, unless an earlier copy may have been applied and forgotten', async () => {
+  test('gives a late block a new deadline, unless an earlier attempt may have been applied and forgotten', async () => {
     const lateBy = (lateMs: number, isInDoubt: boolean): Promise<unknown> => {
       let lateAtMs: number | undefined
       return writeOne(({ deadlineMs }, node) => {
@@ -136,7 +136,7 @@ suite('the writer of blocks', ({ test }) => {
     expect.match(String(await lateBy(5 * MINUTE_MS, true)), 'may or may not have been written')
   })
 
-  test('fails with an error that no repetition helps against', async () => {
+  test('fails on a non-retryable error', async () => {
     expect.is(await writeOne(() => failed('disk_full', 'unchanged')), 'BackupError: disk_full')
   })
 })

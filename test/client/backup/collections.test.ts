@@ -1,4 +1,4 @@
-/** Collections in backups and exports, between two whole nodes in this process. */
+/** Collections in backups and exports, between two real nodes in this process. */
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { crc32 } from 'node:zlib'
@@ -50,7 +50,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     for (const { node } of [from, to]) await node.stop()
   })
 
-  test('a restore into other partitions has all, although each block comes twice, and once more after its end', async () => {
+  test('a restore into other partitions is complete, although each block arrives twice, and once more afterwards', async () => {
     expect.is((await saved('full', passed)).keyCount, KEY_COUNT)
     await to.redis.pipeline(['SET large:list string', 'RPUSH string list', 'SADD other 1'])
     const copies: Array<() => Promise<unknown>> = []
@@ -66,7 +66,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     expect.equal(await to.redis.pipeline(['DBSIZE', 'SELECT 2', 'DBSIZE', 'SELECT 0']), ['0', '+OK', '0', '+OK'])
   })
 
-  test('a restore that fails leaves no half of a collection under its key, and the next one cleans up', async () => {
+  test('a restore that fails leaves no partial collection under its key, and the next one cleans up', async () => {
     const failing: Meddler = (request, send) =>
       keysSent(request).some(({ part }) => part?.type === 'list' && part.number === 2)
         ? Promise.reject(new Error('cut'))
@@ -86,7 +86,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     expect.equal(await readCollections(to.redis, COUNT), wanted)
   })
 
-  test('a backup, or an export, that loses its place inside a collection has it of one moment', async () => {
+  test('a backup, or an export, that loses its position inside a collection still has a point-in-time view of it', async () => {
     const values = Array.from({ length: 3000 }, (_, index) => String(index).padEnd(300))
     await from.redis.pipeline(['SELECT 5', ['RPUSH', 'queue', ...values]])
     const rotating = (): Meddler => {
@@ -118,7 +118,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     await from.redis.pipeline(['DEL queue', 'SELECT 0'])
   })
 
-  test('a lost part fails a backup; if it is skipped, an incremental one keeps the whole older collection', async () => {
+  test('a lost part fails a backup; if it is skipped, an incremental one keeps the complete older collection', async () => {
     await from.redis.ask('LSET large:list 0 changed')
     const losing: Meddler = async (request, send) => {
       const answer = await send()
@@ -163,7 +163,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     expect.match(await run(to, 'import -', lines.replaceAll('"ff', '"fff'), 6), '2 cannot be taken')
   })
 
-  test('a sorted set arrives whose members begin alike, with one score, after a large one', async () => {
+  test('a sorted set is transferred whose members share a prefix and a score, after a large one', async () => {
     const member = (rest: string): string => 'p'.repeat(200) + rest
     const later = Array.from({ length: 600 }, (_, at) => ['ZADD', 'z', 0, member(`b${at}`)])
     await from.redis.pipeline(['SELECT 7', ...later, ['ZADD', 'z', 0, member('a'.repeat(200_000))]])
@@ -188,7 +188,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     expect.equal(found, ['changed'])
   })
 
-  test('the cluster refuses a part without its earlier ones, and elements that do not fit their type', async () => {
+  test('the cluster rejects a part without its earlier ones, and elements that do not fit their type', async () => {
     const refusal = (part: NonNullable<NewKey['part']>, ...elements: string[][]): Promise<string> =>
       meddled([to.node.http], passed, async (cluster) => {
         const writer = new BlockWriter(cluster, { replace: true })

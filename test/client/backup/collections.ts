@@ -10,7 +10,7 @@ const groupsOf = (count: number): number[][] =>
   Array.from({ length: Math.ceil(count / GROUP) }, (_, group) =>
     Array.from({ length: Math.min(GROUP, count - group * GROUP) }, (_, at) => group * GROUP + at)
   )
-/** Some are binary, and some need a record of their own. */
+/** The text of an element. Some are binary, and some are large enough for a record of their own. */
 const textOf = (index: number): string =>
   `${index}${index % 7 === 3 ? '\xff\0' : ''}`.padEnd(index % 211 === 5 ? 900 : 0, '.')
 
@@ -47,7 +47,7 @@ async function run(client: RespClient, commands: readonly Words[]): Promise<stri
   return replies
 }
 
-/** Small ones in the databases 0 and 2, and in database 0 one of each type with `count` elements. */
+/** Creates small collections in the databases 0 and 2, and in database 0 one of each type with `count` elements. */
 export async function fillCollections(client: RespClient, count: number): Promise<void> {
   await run(client, ['SELECT 2', ...SMALL, 'SELECT 0', ...SMALL])
   for (const group of groupsOf(count)) {
@@ -64,7 +64,7 @@ export async function fillCollections(client: RespClient, count: number): Promis
   await run(client, [`PEXPIREAT large:list ${EXPIRES_AT_MS}`])
 }
 
-/** All of what `fillCollections` has made, as a line for each read. A Redis gives the same lines. */
+/** Reads everything that `fillCollections` wrote, and returns a line for each read. A Redis gives the same lines. */
 export async function readCollections(client: RespClient, count: number): Promise<string[]> {
   const sizes = ['HLEN large:hash', 'LLEN large:list', 'SCARD large:set', 'ZCARD large:zset', 'XLEN large:stream']
   const reads = ['SELECT 2', ...SMALL_READS, 'SELECT 0', ...SMALL_READS, ...sizes, 'PEXPIRETIME large:list']

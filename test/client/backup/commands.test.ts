@@ -1,5 +1,5 @@
 /**
- * `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run suite -- backup` has the cases
+ * `gokeydb backup`, `restore` and `verify` against real nodes in this process. `npm run suite -- backup` has the cases
  * in which nodes are killed.
  */
 import {
@@ -168,7 +168,7 @@ suite('backups of a node', ({ test, before, after }) => {
     }
   })
 
-  test('come back in a cluster with other partitions: all databases, any bytes, expiries, and nothing that was cleared', async () => {
+  test('are restored into a cluster with other partitions: all databases, any bytes, expiries, and nothing that was cleared', async () => {
     await ends(0, /^saved 2265 keys of 2 partitions/, ['backup', at('full')], source)
     expect.is(statSync(at('full')).mode & 0o777, 0o600)
     expect.not.ok(existsSync(at('full.partial')))
@@ -177,8 +177,8 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok((await contents(target)) === original)
   })
 
-  // Data directories may change without a migration, so these files are the way from one version to the next. Never
-  // write them anew.
+  // Data directories may change without a migration, so these files are the upgrade path between versions. Never
+  // regenerate them.
   test('restore also if commit 1724f00f has written them, full and incremental', async () => {
     const [full, incremental] = [
       'test/client/backup/fixtures/format-1-full.backup',
@@ -323,7 +323,7 @@ suite('backups of a node', ({ test, before, after }) => {
     await restoresTo(await contents(source), 'nightly')
   })
 
-  test('that cannot get their name stay where --resume finds them', async () => {
+  test('that cannot be renamed stay where --resume finds them', async () => {
     expect.match(
       await failure(
         backUpWith(async (request, send) => {
@@ -460,7 +460,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok((await contents(target)) === newer, 'the late writes have changed nothing')
   })
 
-  test('are read whole, by database or by prefix, each key once although an export is lost', async () => {
+  test('are read completely, by database or by prefix, each key once although an export is lost', async () => {
     await restoresTo(original, 'full')
     const selections: KeySelection[] = [
       {},
@@ -500,7 +500,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.match(notes.join(), 'is read again')
   })
 
-  test('have each key once if a partition is read in several stretches', async () => {
+  test('have each key once if a partition is read in several ranges', async () => {
     const keys = Array.from({ length: 7000 }, (_, index) => Buffer.from(`many${index}`))
     await meddled(
       [target.url],
@@ -515,7 +515,7 @@ suite('backups of a node', ({ test, before, after }) => {
     await restoresTo(original, 'full')
   })
 
-  test('report keys that were written beside a restore', async () => {
+  test('report keys that were written during a restore', async () => {
     const [quiet, notes]: [string[], string[]] = [[], []]
     await restoreWith((_request, send) => send(), quiet)
     await restoreWith(async (request, send) => {
@@ -526,7 +526,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.match(notes.join(), 'not in the backup, such as "stray" of database 9')
   })
 
-  test('are restored although the cluster is overloaded, and answers are lost', async () => {
+  test('are restored although the cluster is overloaded, and responses are lost', async () => {
     let count = 0
     const proxy = createServer((request, response) => {
       const fault = ++count % 8
@@ -559,7 +559,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok((await contents(target)) === original)
   })
 
-  test('do not bring back a key whose time is over', async () => {
+  test('do not restore an expired key', async () => {
     await batch(source.client, 9, [set('brief', 'b', { expiresAt: LATER_MS - 1000 })])
     await ends(0, 'saved', ['backup', at('brief')], source)
     await batch(target.client, 9, [set('brief', 'renewed since')])
@@ -602,7 +602,7 @@ suite('backups of a node', ({ test, before, after }) => {
     )
   })
 
-  test('go by the clocks if the time of a partition is ahead of them', async () => {
+  test('follow the clocks if the time of a partition is ahead of them', async () => {
     const clocksMs = LATER_MS / 2
     const aheadAt =
       (timeMs: number): Meddler =>

@@ -1,4 +1,4 @@
-/** A damaged backup is refused, with the place of the damage. */
+/** Tests that a corrupt backup is rejected, and that the error locates the corruption. */
 import { chmod, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncName, targetOf } from '../../../src/client/backup/files.js'
@@ -89,7 +89,7 @@ const refusal = (bytes: Buffer): Promise<string> =>
     (error: unknown) => (error instanceof BackupError ? error.message : `crashed: ${String(error)}`)
   )
 
-/** The blocks of the usual file, each with the place that a message must name. */
+/** The blocks of the usual file, each with the location that an error message must name. */
 function blocksOf(bytes: Buffer): Array<{ readonly at: number; readonly bytes: Buffer; readonly place: string }> {
   const [low, high] = ['partition 0 (buckets 0 to 511)', 'partition 1 (buckets 512 to 1023)']
   let next = PREAMBLE.length
@@ -125,7 +125,7 @@ suite('a backup file', ({ test }) => {
     )
   })
 
-  test('is refused if any one bit is changed, with the bytes and the partition', async () => {
+  test('is rejected if any one bit is changed, with the bytes and the partition', async () => {
     const bytes = await written()
     const blocks = blocksOf(bytes)
     for (let bit = 0; bit < 8 * bytes.length; bit++) {
@@ -146,7 +146,7 @@ suite('a backup file', ({ test }) => {
     }
   })
 
-  test('is refused if it is cut off at any byte, or if a byte follows', async () => {
+  test('is rejected if it is truncated at any byte, or if a byte follows', async () => {
     const bytes = await written()
     const blocks = blocksOf(bytes)
     for (let size = 0; size < bytes.length; size++) {
@@ -161,7 +161,7 @@ suite('a backup file', ({ test }) => {
     )
   })
 
-  test('is refused if any run of blocks is dropped, repeated, moved, or taken from another backup of the same keys', async () => {
+  test('is rejected if any run of blocks is dropped, repeated, moved, or taken from another backup of the same keys', async () => {
     const blocks = blocksOf(await written()).map(({ bytes }) => bytes)
     const others = blocksOf(await written(undefined, 'two')).map(({ bytes }) => bytes)
     for (let from = 0; from < blocks.length; from++) {
@@ -213,7 +213,7 @@ suite('a backup file', ({ test }) => {
     )
   })
 
-  test('is refused if its writer was at fault, although all blocks have their checksums', async () => {
+  test('is rejected if its writer was at fault, although all blocks have their checksums', async () => {
     const cases: ReadonlyArray<readonly [readonly Part[], string]> = [
       [[LOW], 'the block is not the beginning of a partition'],
       [[LOW, { ...HIGH, first: 513 }], 'bucket 512 is due'],
@@ -274,7 +274,7 @@ suite('streams of keys', ({ test }) => {
     }
   })
 
-  test('a cursor gives exactly the keys of the buckets that are asked for', async () => {
+  test('a cursor gives exactly the keys of the requested buckets', async () => {
     for (let round = 0; round < 50; round++) {
       const state = someState()
       const cursor = await new PageCursor(encoded(inBatches(state))).skipTo(1)

@@ -7,7 +7,7 @@ import type { Client } from '../http/test-client.js'
 
 type Request = Parameters<Cluster['ask']>[0]
 type Answer = Awaited<ReturnType<Cluster['ask']>>
-/** Stands between a command and its cluster. `send` passes the request on. */
+/** Intercepts the requests of a command to its cluster. `send` forwards the request. */
 export type Meddler = (request: Request, send: () => Promise<Answer>) => Promise<Answer>
 
 export const isPage = ({ method, path }: Request): boolean => method === 'GET' && path.startsWith('/v1/exports')

@@ -1,4 +1,4 @@
-/** The reader of `gokeydb export` against a made-up cluster. */
+/** The reader of `gokeydb export` against a fake cluster. */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { readKeys } from '../../../src/client/backup/index.js'
 import { Nodes } from '../../../src/client/http/index.js'
@@ -17,7 +17,7 @@ const HELD = {
 }
 
 suite('the reader of keys', ({ test }) => {
-  test('refuses a half-restored cluster, also if the mark is not among the selected keys', async () => {
+  test('rejects a half-restored cluster, also if the mark is not among the selected keys', async () => {
     const cluster = new Nodes({
       urls: ['http://a:1'],
       fetch: async (url, { method }) => {

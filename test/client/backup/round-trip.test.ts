@@ -1,6 +1,7 @@
 /**
- * Whatever can be stored survives backup and restore, and export and import. The counts and sizes here lie around the
- * thresholds in `src/core/programs/DESIGN.md`, "Thresholds". `ROUND_TRIP_RUNS=200` draws more cases.
+ * Tests that everything that can be stored survives backup and restore, and export and import. The counts and sizes
+ * here lie around the thresholds in `src/core/programs/DESIGN.md`, "Thresholds". `ROUND_TRIP_RUNS=200` draws more
+ * cases.
  */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
@@ -26,19 +27,22 @@ const SCORES = ['0', '-inf', 'inf', '5e-324', '-1.7976931348623157e308', '0.1', 
 interface Shape {
   readonly type: CollectionType
   readonly groups: ReadonlyArray<readonly [count: number, sizeBytes: number]>
-  /** Elements differ only at their ends. NDJSON has this as it is, as six bytes, or in base64. */
+  /**
+   * The filler that elements share; they differ only at their ends. NDJSON writes it verbatim, as a six-byte escape, or
+   * in base64.
+   */
   readonly padding?: string
   readonly keyBytes?: number
   /** Whether the members of a sorted set have different scores. */
   readonly hasScores?: boolean
   readonly expires?: boolean
-  /** So many of the first elements are removed again. */
+  /** How many of the first elements are removed afterwards. */
   readonly removedCount?: number
 }
 
 interface Element {
   readonly text: string
-  /** From 1. */
+  /** The element's position, starting at 1. */
   readonly number: number
   readonly score: string
 }
@@ -84,7 +88,7 @@ const shapes: fc.Arbitrary<Shape> = fc.record({
   removedCount: fc.constantFrom(0, 1, 2, 400)
 })
 
-/** For each type, these cross every count and every size, whatever is drawn. */
+/** Fixed examples that cross every count and size threshold for each type, independently of the random cases. */
 const EXAMPLES = TYPES.flatMap((type): Array<[Shape]> => [
   [{ type, groups: [[130, 34 * KIB]] }],
   [{ type, groups: [[1025, 8], ...SIZES.map((size) => [1, size + 1] as const)], keyBytes: KEY_SIZE_BYTES_MAX }]

@@ -1,6 +1,6 @@
 /**
- * What a healthy cluster and a healthy disk never show, so the cluster is made up. Each case has caught a planted
- * mistake that no other test did.
+ * Tests faults that a healthy cluster and disk never show, against a fake cluster. Each case has killed a mutant that
+ * no other test did.
  */
 import { truncateSync } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -152,7 +152,7 @@ suite('the safeguards of backups', ({ test }) => {
     expect.match(await run('verify', [path]), /^0 /)
   })
 
-  test('a backup that cannot be synced does not get its name', async () => {
+  test('a backup that cannot be synced does not get its final name', async () => {
     const target = await targetOf(newPath())
     const file = Object.assign(await open(target.partialPath, 'w'), { sync: () => Promise.reject(new Error('EIO')) })
     expect.is(await publish(file, target).catch(String), 'Error: EIO')
@@ -160,7 +160,7 @@ suite('the safeguards of backups', ({ test }) => {
     expect.match(await run('verify', [target.path]), 'ENOENT')
   })
 
-  test('an incremental backup that lacks a deletion is refused, although all blocks have their checksums', async () => {
+  test('an incremental backup that lacks a deletion is rejected, although all blocks have their checksums', async () => {
     const [basePath, path] = [await backupOfKey(), newPath()]
     const [base, file] = [await open(basePath), await open(path, 'w')]
     const { checksum } = await checkFile(

@@ -1,6 +1,6 @@
 /**
- * What every `Database` must do, however it was opened. The cases use nothing of Node.js, so they also run in browsers.
- * Each has keys or a database of its own, and runs once on a store.
+ * Conformance cases for every `Database`, however it was opened. The cases use nothing of Node.js, so they also run in
+ * browsers. Each has keys or a database of its own, and runs once on a store.
  */
 import * as v from 'valibot'
 import { DELETE } from '../../../src/client/database/public.js'
@@ -11,7 +11,7 @@ const bytes = (...each: number[]): Uint8Array => new Uint8Array(each)
 const brief = (events: ReadonlyArray<WatchEvent<unknown>>): unknown[] =>
   events.map(({ type, key, value }) => [type, key, value])
 const MIB = 1024 * 1024
-/** What a caller without TypeScript might pass. */
+/** Bypasses the type checker, to pass what a JavaScript caller might. */
 const wrong = (value: unknown): never => value as never
 
 export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = {

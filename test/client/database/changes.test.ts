@@ -19,7 +19,10 @@ const breakingOff =
     response.write(texts.join(''), () => response.socket?.destroy())
   }
 
-/** Watches until the watch is refused. @returns what the watcher was told, and the `since` of each connection */
+/**
+ * Watches until the watch is rejected. @returns the events that the watcher received, and the `since` of each
+ * connection
+ */
 async function watched(replies: readonly Reply[]): Promise<[string, string]> {
   const told: string[] = []
   let sinces = ''
@@ -44,7 +47,7 @@ async function watched(replies: readonly Reply[]): Promise<[string, string]> {
 }
 
 suite('a watch of the client', ({ test }) => {
-  test('goes on after its last whole event', async () => {
+  test('resumes after its last complete event', async () => {
     const replies = [
       breakingOff(named('mark', '1'), change('a', 2, '2'), change('b', 3, '3').slice(0, -1)),
       events(change('b', 3, '3'), ended('reader_too_slow', '4'))
@@ -52,7 +55,7 @@ suite('a watch of the client', ({ test }) => {
     expect.equal(await watched(replies), ['mark a2 | b3 mark |', '- 2 4'])
   })
 
-  test('goes on without an interruption if its signature has ended, but not if the next request is refused too', async () => {
+  test('continues without an interruption if its signature has expired, but not if the next request is rejected too', async () => {
     const replies = [
       events(named('mark', '1'), ended('unauthorized', '1')),
       events(change('a', 2, '2'), ended('unauthorized', '2'))
@@ -104,7 +107,7 @@ suite('a watch of the client', ({ test }) => {
     )
   })
 
-  test('begins a state again that was interrupted, and drops nothing of it', async () => {
+  test('restarts an interrupted initial state, and drops nothing of it', async () => {
     const replies = [
       events(named('mark', 'P'), change('a', 1)),
       events(named('reset', 'start'), change('a', 1)),

@@ -12,7 +12,7 @@ suite('databases that share a node', ({ test, before, after }) => {
     requestCount++
     return result
   }
-  /** Closing it leaves the node running. */
+  /** Creates a client of the shared node. Closing the client leaves the node running. */
   const client = (changed: Partial<Backend> = {}): Database =>
     databaseOf({
       transact: (...args) => counted(node.transact(...args)),
@@ -31,7 +31,7 @@ suite('databases that share a node', ({ test, before, after }) => {
   })
   after(() => node.close())
 
-  test('cut off a subscriber that is 16 MiB behind, and subscribe it again', async () => {
+  test('disconnect a subscriber that is 16 MiB behind, and subscribe it again', async () => {
     const db = client()
     const subscription = db.subscribe({ channel: 'c' })
     await subscription.ready
@@ -43,7 +43,7 @@ suite('databases that share a node', ({ test, before, after }) => {
   })
 
   test('take a lock one at a time, with about a dozen requests each, however many wait', async () => {
-    // So long that no renewal is counted, even on a slow machine.
+    // Long enough that no renewal is counted, even on a slow machine.
     const ttl = 3_600_000
     const first = await client().acquire('busy', { ttl })
     const queued = range(150).map(() => gate())
@@ -74,7 +74,7 @@ suite('databases that share a node', ({ test, before, after }) => {
     })
   })
 
-  test('finish pending calls when they close, end all waiting, and refuse the rest', async () => {
+  test('finish pending calls when they close, end all waiting, and reject the rest', async () => {
     const [db, other] = [client(), client()]
     const [holding, queued] = [gate(), gate()]
     const held = db.lock('closing', async ({ signal }) => {
@@ -99,7 +99,7 @@ suite('databases that share a node', ({ test, before, after }) => {
     await Promise.all(calls.map((call) => rejects(call, 'closed')))
   })
 
-  test('do not release a lock under a holder that goes on while they close', async () => {
+  test('do not release a lock under a holder that continues while they close', async () => {
     let isReleased = false
     const watched = client({
       transact: (transaction, options) => {

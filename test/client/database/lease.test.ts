@@ -22,7 +22,7 @@ const atOnce: Step = () => Promise.resolve({ kind: 'committed', revision: 7, res
 const never: Step = () => new Promise(() => {})
 const failure: Step = () => Promise.reject(new GoKeyDbError('no quorum', { code: 'no_quorum', outcome: 'unchanged' }))
 
-/** Takes a lease from a cluster that gives these answers in order. `asked` gets the requests. */
+/** Takes a lease from a cluster that gives these responses in order. `asked` gets the requests. */
 async function take(ttlMs: number, steps: Step[], asked: string[] = []): Promise<Lease | undefined> {
   const transact = ({ checks, operations }: Transaction): Promise<TransactionAnswer> => {
     asked.push(
@@ -75,13 +75,13 @@ suite('a lease', ({ test }) => {
     expect.equal(asked, ['set if absent', 'expire if 7', 'expire if 7', 'expire if 7'])
   })
 
-  test('is given up before its ttl is over if a renewal gets no answer, counted from the request', async () => {
+  test('is abandoned before its ttl expires if a renewal gets no response, counted from the request', async () => {
     const over = pause(1500).then(() => 'the ttl is over')
     const lease = await take(1500, [committed(7, 350), never])
     expect.match(await Promise.race([lossOf(lease!), over]), 'could not be renewed in time')
   })
 
-  test('counts a renewed ttl from the request too, however late the answer comes', async () => {
+  test('counts a renewed ttl from the request too, however late the response comes', async () => {
     let renewalSent = (): void => {}
     const over = new Promise<void>((resolve) => {
       renewalSent = resolve
@@ -96,7 +96,7 @@ suite('a lease', ({ test }) => {
     expect.match(await Promise.race([lossOf(lease!), over]), 'could not be renewed in time')
   })
 
-  test('is not used if its answer came so late that it has ended', async () => {
+  test('is not used if its response came so late that it has expired', async () => {
     const asked: string[] = []
     expect.is(await take(300, [committed(7, 150), conflict(9)], asked), undefined)
     expect.equal(asked, ['set if absent', 'expire if 7'])

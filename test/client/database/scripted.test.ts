@@ -8,7 +8,7 @@ const COMMITTED: TransactionAnswer = { kind: 'committed', revision: 7, results: 
 const MARK: StoreEvent = { kind: 'mark', position: 'p' }
 const gone = (): GoKeyDbError => new GoKeyDbError('no answer', { code: 'unreachable', outcome: 'unknown' })
 
-/** An empty store that accepts everything, but for what is changed. */
+/** A database on an empty stub backend that accepts everything. `changed` overrides its methods. */
 const scripted = (changed: Partial<Backend> = {}): Database =>
   databaseOf({
     transact: () => Promise.resolve(COMMITTED),
@@ -59,7 +59,7 @@ suite('an update', ({ test }) => {
 })
 
 suite('a lock', ({ test }) => {
-  test('is reported lost if its work blocked beyond the ttl, and the release gets no answer', async () => {
+  test('is reported lost if its work blocked beyond the ttl, and the release gets no response', async () => {
     const db = scripted({
       transact: ({ operations }) =>
         operations[0]?.op === 'delete' ? Promise.reject(gone()) : Promise.resolve(COMMITTED)
@@ -88,7 +88,7 @@ suite('a lock', ({ test }) => {
 })
 
 suite('a watch', ({ test }) => {
-  test('goes on if the cluster is away just after a clear', async () => {
+  test('continues if the cluster is unavailable just after a clear', async () => {
     let count = 0
     const db = scripted({
       async *watch() {
@@ -102,7 +102,7 @@ suite('a watch', ({ test }) => {
     expect.equal(await take(db.watch()), [{ type: 'reset', position: 'start' }])
   })
 
-  test('gives up its connection when it ends unread, or is left while it waits', async () => {
+  test('releases its connection when it ends unread, or is left while it waits', async () => {
     let openCount = 0
     const db = scripted({
       async *watch(_, signal) {

@@ -28,7 +28,9 @@ const outcomeOf = (call: Promise<unknown>): Promise<string> =>
     (error: unknown) => `${(error as GoKeyDbError).code} ${(error as GoKeyDbError).outcome}`
   )
 
-/** Connects to the node `a` of a cluster of `a`, `b` and `c`. At the address of a stranger is a node of another one. */
+/**
+ * Connects to the node `a` of a cluster of `a`, `b` and `c`. The nodes named in `strangers` belong to another cluster.
+ */
 async function fakeCluster(
   serve: Serve,
   options: ConnectOptions = {},
@@ -78,7 +80,7 @@ suite('connect', ({ test }) => {
   })
 })
 
-suite('joined calls', ({ test }) => {
+suite('batched calls', ({ test }) => {
   test('of one tick share a request, unless they are local reads, and use the freed slots of their bucket again', async () => {
     const { db, requests } = await fakeCluster(commit)
     await Promise.all([db.set('a', ''), db.get('b'), db.get('c', { consistency: 'local' }), db.set('{a}', '')])
@@ -97,7 +99,7 @@ suite('joined calls', ({ test }) => {
     )
   })
 
-  test('are sent again only if they have failed for now or have no answer, as they were', async () => {
+  test('are retried, unchanged, only after a transient failure or a missing response', async () => {
     const partial = line(3) + line(0, failed('forbidden')) + line(1, failed('write_unknown', 'unknown')) + '{"index":2'
     const { db, requests } = await fakeCluster((request, count) =>
       count === 1 ? new Response(partial) : commit(request)
@@ -112,7 +114,7 @@ suite('joined calls', ({ test }) => {
     expect.is(requests[1]?.host, 'b')
   })
 
-  test('are resolved before the answer ends, and aborted alone', async () => {
+  test('are resolved before the response ends, and aborted alone', async () => {
     const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>()
     const write = (text: string): Promise<void> => writer.write(Buffer.from(text))
     const [writer, stop] = [writable.getWriter(), new AbortController()]
@@ -126,7 +128,7 @@ suite('joined calls', ({ test }) => {
     expect.equal(await Promise.all(calls), ['done', 'aborted unknown', 'done'])
   })
 
-  test('are in doubt after their timeout only if they write and were sent', async () => {
+  test('have an unknown outcome after their timeout only if they write and were sent', async () => {
     const { db } = await fakeCluster(never, { timeout: 300 })
     const calls = [db.get('a'), ...Array.from({ length: 2000 }, () => db.set('b', ''))]
     const outcomes = await Promise.all(calls.map(outcomeOf))
@@ -146,7 +148,7 @@ suite('joined calls', ({ test }) => {
 suite('the other nodes', ({ test }) => {
   const hostsOf = (requests: readonly Request[]): string => requests.map(({ host }) => host).join('')
 
-  test('take over from a frozen one, which is then passed over', async () => {
+  test('take over from a frozen one, which is then skipped', async () => {
     const { db, requests } = await fakeCluster((request, count) =>
       request.host === 'a'
         ? never()
@@ -159,7 +161,7 @@ suite('the other nodes', ({ test }) => {
     expect.is(hostsOf(requests), 'abbccb')
   })
 
-  test('take over too if callers give up before the frozen one is noticed', async () => {
+  test('take over too if callers abort before the frozen one is noticed', async () => {
     const { db } = await fakeCluster((request) => (request.host === 'a' ? never() : commit(request)), {
       timeout: 300_000
     })

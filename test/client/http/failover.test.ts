@@ -10,7 +10,7 @@ import { Client } from './test-client.js'
 const COMMITTED = answer({ revision: 7, results: [{}] })
 const SET: Operation = { op: 'set', key: 'k', value: 'v' }
 
-/** How a write ends, in a few words. */
+/** Performs a write, and summarizes its outcome. */
 const outcomeOf = (client: Client, operation: Operation = SET, database = 0): Promise<string> =>
   client.transact({ database, operations: [operation] }).then(
     ({ kind }) => kind,
@@ -18,7 +18,7 @@ const outcomeOf = (client: Client, operation: Operation = SET, database = 0): Pr
   )
 
 suite('a write of the client', ({ test }) => {
-  test('goes from node to node with one slot and sequence, and the next one begins where it was answered, with a higher sequence', async () => {
+  test('fails over with the same slot and sequence, and the next write starts at the node that responded, with a higher sequence', async () => {
     await withFakeNodes(
       4,
       [hangUp, refuse(504, 'write_unknown', 'unknown'), reply(502, '<h1>Bad Gateway</h1>'), COMMITTED],
@@ -54,13 +54,13 @@ suite('a write of the client', ({ test }) => {
     expect.equal([error.code, error.outcome], ['unreachable', 'unchanged'])
   })
 
-  test('leaves a frozen node in time to ask another', async () => {
+  test('leaves a frozen node in time to try another', async () => {
     await withFakeNodes(2, [staySilent, COMMITTED], async (urls) => {
       expect.is(await outcomeOf(new Client({ urls, timeoutMs: 1500 })), 'committed')
     })
   })
 
-  test('gets the answer that arrived while the event loop was blocked beyond its timeout', async () => {
+  test('gets the response that arrived while the event loop was blocked beyond its timeout', async () => {
     const thenBlock: Reply = (response) => {
       COMMITTED(response)
       setImmediate(block, 1500)
@@ -96,7 +96,7 @@ suite('a write of the client', ({ test }) => {
     }
   })
 
-  test('fails at once if it is refused for good, or if nothing listens', async () => {
+  test('fails at once if it is rejected permanently, or if nothing listens', async () => {
     await withFakeNodes(2, [refuse(400, 'bad_request')], async (urls, received) => {
       expect.equal([await outcomeOf(new Client({ urls })), received.length], ['bad_request unchanged', 1])
     })
@@ -106,7 +106,7 @@ suite('a write of the client', ({ test }) => {
     )
   })
 
-  test('is not taken for done because some other server says 200', async () => {
+  test('is not treated as successful because some other server says 200', async () => {
     await withFakeNodes(1, [reply(200, '<html>')], async (urls) => {
       expect.is(await outcomeOf(new Client({ urls })), 'unexpected_answer unknown')
     })

@@ -17,7 +17,7 @@ suite('the parser of server-sent events', ({ test }) => {
     }
   })
 
-  test('refuses an event that never ends', () => {
+  test('rejects an event that never ends', () => {
     const parser = new ServerEventParser()
     const text = 'a'.repeat(1024 * 1024)
     expect.throws(() => {

@@ -42,7 +42,7 @@ export class Client {
     return found?.revision === undefined ? undefined : entryOf({ ...found, key, revision: found.revision })
   }
 
-  /** `POST /v1/batch` with JSON that does no harm if it arrives twice. @returns the status */
+  /** `POST /v1/batch` with an idempotent body. @returns the status */
   async batch(json: object): Promise<number> {
     const headers = { 'content-type': 'application/json' }
     const body = JSON.stringify(json)

@@ -6,7 +6,7 @@ import { FakeClock, FakeCluster } from './fakes.js'
 
 const NONE = { lost: 0, stale: 0, phantom: 0 }
 
-suite('the ledger of the lab', ({ test }) => {
+suite('the history verifier of the lab', ({ test }) => {
   const rows = [
     ['acknowledged', 'v', NONE],
     ['acknowledged', undefined, { ...NONE, lost: 1 }],
@@ -17,7 +17,7 @@ suite('the ledger of the lab', ({ test }) => {
     ['unknown', 'v', NONE]
   ] as const
   for (const [outcome, found, violations] of rows) {
-    test(`judges a write that was ${outcome} and is later found as ${found}`, () => {
+    test(`classifies a write that was ${outcome} and is later found as ${found}`, () => {
       const ledger = new Ledger()
       ledger.audited({ key: 'k', value: 'v', node: 'a', outcome }, found)
       expect.equal(ledger.counts().violations, violations)
@@ -84,7 +84,7 @@ suite('the check of the lab', ({ test }) => {
   })
 
   for (const state of ['cut', 'frozen'] as const) {
-    test(`finds a ${state} node that answers from its old state`, async () => {
+    test(`finds a ${state} node that serves stale reads`, async () => {
       const stage = new Stage()
       await stage.clock.advance(500)
       const old = new Map(stage.cluster.keys)
@@ -96,7 +96,7 @@ suite('the check of the lab', ({ test }) => {
     })
   }
 
-  test('finds refused writes that appear when their node is back, however long it was away', async () => {
+  test('finds rejected writes that appear when their node is back, however long it was away', async () => {
     const stage = new Stage()
     const { write } = stage.cluster
     const held: Array<() => void> = []

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../../src/client/lab/index.js'
 import type { ClusterClient, Found } from '../../../src/client/lab/cluster-client.js'
 import type { WriteOutcome } from '../../../src/client/lab/ledger.js'
 
-/** Time that passes only in `advance`. */
+/** A clock that moves only in `advance`. */
 export class FakeClock implements Clock {
   readonly timers = new Set<{ readonly atMs: number; readonly body: () => void }>()
   #nowMs = 1000

@@ -84,7 +84,7 @@ class Stage {
     this.lab.exited(name)
   }
 
-  /** Through the node `a`. */
+  /** Sends a call to the lab through node `a`. */
   call(call: LabCall): LabAnswer {
     this.lab.receive('a', { lab: 'call', id: ++this.#lastId, call })
     return this.#answer as LabAnswer
@@ -113,7 +113,7 @@ const reasonOf = (answer: LabAnswer): string =>
   answer.kind === 'failed' && 'reason' in answer.detail ? answer.detail.reason : 'accepted'
 
 suite('the lab', ({ test }) => {
-  test('causes each fault, reports no accident, and heals all', () => {
+  test('causes each fault, reports no unexpected exit, and heals all', () => {
     const stage = new Stage('a', 'b', 'c', 'd')
     for (const [kind, node] of [
       ['kill', 'b'],
@@ -179,7 +179,7 @@ suite('the lab', ({ test }) => {
     expect.equal([stage.done(), stage.warned], [['b started --port=4711'], []])
   })
 
-  test('kills the node that was asked only after its answer, starts it again, and outlives having no node', async () => {
+  test('kills the serving node only after its response, restarts it, and survives having no node', async () => {
     const stage = new Stage('a', 'b')
     stage.fault('kill', 'b')
     stage.exit('b')
@@ -191,7 +191,7 @@ suite('the lab', ({ test }) => {
     expect.equal([stage.done(), stage.code, stage.warned], [['a SIGKILL', 'a started --port=4711'], undefined, []])
   })
 
-  test('freezes the node that was asked even if that never confirms the answer; cutting it off has no end', async () => {
+  test('freezes the serving node even if it never confirms the response; its isolation has no time limit', async () => {
     const stage = new Stage('a', 'b')
     stage.fault('freeze', 'a')
     await stage.clock.advance(DELIVERY_MS_MAX)
@@ -202,7 +202,7 @@ suite('the lab', ({ test }) => {
     expect.equal(stage.done(), ['a thawed', 'a cut'])
   })
 
-  test('heals all if an accident takes the last node through which it can be reached, and can restart that one', async () => {
+  test('heals all if an unexpected exit takes the last node through which it can be reached, and can restart that one', async () => {
     const stage = new Stage('a', 'b', 'c')
     stage.fault('kill', 'b')
     stage.exit('b')
@@ -235,7 +235,7 @@ suite('the lab', ({ test }) => {
     expect.equal([alone.code, alone.done(), alone.clock.timers.size], [0, ['a SIGKILL'], 0])
   })
 
-  test('refuses an unknown node, a second fault, and a scenario without faults', () => {
+  test('rejects an unknown node, a second fault, and a scenario without faults', () => {
     const stage = new Stage('a', 'b')
     expect.match(reasonOf(stage.call({ do: 'scenario', partitions: 1 })), 'no fault')
     expect.match(reasonOf(stage.fault('kill', 'x')), /has started: a, b$/)
@@ -243,7 +243,7 @@ suite('the lab', ({ test }) => {
     expect.is(reasonOf(stage.fault('kill', 'b')), 'b is cut off; repair it first')
   })
 
-  test('keeps a bounded number of faults, and never forgets one that lasts', () => {
+  test('keeps a bounded number of faults, and never forgets an active one', () => {
     const stage = new Stage('a', 'b', 'c')
     stage.fault('cut', 'c')
     for (let count = 0; count < FAULTS_MAX + 5; count++) {
@@ -316,7 +316,7 @@ suite('the routes of the lab', ({ test }) => {
     expect.equal(sent, [])
   })
 
-  test('refuse wrong parameters before they relay anything', async () => {
+  test('reject wrong parameters before they relay anything', async () => {
     const sent: unknown[] = []
     await withFixture({ lab: relayTo(sent, { lab: 'hello' }) }, async ({ url }) => {
       for (const [query, field] of [

@@ -7,7 +7,7 @@ import type { Fault, FaultKind, Layout } from '../../../src/client/lab/index.js'
 import { scenarioProblem, scenarioYaml } from '../../../src/client/lab/scenario.js'
 import { expect, suite } from '../../harness.js'
 
-/** `LAB_SEEDS=100` runs more of them. */
+/** The number of random fault sequences. `LAB_SEEDS=100` runs more. */
 const RUN_COUNT = Number(process.env['LAB_SEEDS'] ?? 2)
 
 const named = (count: number): string[] => Array.from({ length: count }, (_, index) => `n${count - index}`)
@@ -46,7 +46,7 @@ const fault = (kind: FaultKind, node: string, atMs: number, endedAtMs: number | 
   pauseMs: null
 })
 
-/** Faults as the lab records them: one at a time for each node, some of no length, and some that still last. */
+/** Faults as the lab records them: one at a time for each node, some of zero duration, and some still active. */
 function randomFaults({ names }: Layout, random: Prng): Fault[] {
   const faults: Fault[] = []
   let nowMs = random.below(100_000)
@@ -103,7 +103,7 @@ suite('the scenario of the lab', ({ test }) => {
     )
   })
 
-  test('is refused for more nodes than the simulator has', () => {
+  test('is rejected for more nodes than the simulator has', () => {
     const layoutOf = (count: number): Layout => ({ names: named(count), partitions: 4, groups: undefined, replicas: 3 })
     const faults = [fault('kill', 'n1', 0, null)]
     expect.is(scenarioProblem(layoutOf(16), faults), undefined)
@@ -123,7 +123,7 @@ suite('the scenario of the lab', ({ test }) => {
   })
 
   for (let seed = 0; seed < RUN_COUNT; seed++) {
-    test(`passes in the simulator, which carries out each fault: sequence ${seed}`, async () => {
+    test(`passes in the simulator, which executes each fault: sequence ${seed}`, async () => {
       const { faults, yaml } = scenarioOf(seed)
       const result = await runScenario(read(yaml), { seed: '1' })
       expect.equal(result.violations, [], yaml)

@@ -1,4 +1,4 @@
-/** What `gokeydb/level` makes of a cluster that fails. abstract-level's own suite (`main.ts`) meets no failure. */
+/** Tests how `gokeydb/level` handles cluster failures. abstract-level's own suite (`main.ts`) meets no failure. */
 import { GoKeyDbLevel } from '../../../src/client/level/index.js'
 import type { GoKeyDbError } from '../../../src/client/level/index.js'
 import { answer, refuse, reply, withFakeNodes } from '../http/fake-nodes.js'
@@ -23,7 +23,7 @@ function withLevel(
 }
 
 suite('a level database', ({ test }) => {
-  test('says that a split batch has changed nothing only if its first part was refused', () =>
+  test('says that a split batch has changed nothing only if its first part was rejected', () =>
     withLevel([DISK_FULL, COMMITTED, DISK_FULL], async (db) => {
       const write = (): Promise<unknown> =>
         db.batch(Array.from({ length: 129 }, (_, at) => ({ type: 'del', key: String(at) }))).catch(failureOf)

@@ -1,4 +1,4 @@
-/** `gokeydb import` and `export` against a whole node in this process. */
+/** `gokeydb import` and `export` against a real node in this process. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'

@@ -1,4 +1,4 @@
-/** The sources without a cluster. `npm run suite -- import` has those that need a real Redis or etcd. */
+/** Tests the import sources without a cluster. `npm run suite -- import` has those that need a real Redis or etcd. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
@@ -70,7 +70,7 @@ suite('lines of JSON', ({ test }) => {
     )
   })
 
-  test('that cannot be taken are named by their numbers, and the others are read', async () => {
+  test('that cannot be imported are named by their numbers, and the others are read', async () => {
     const table = [
       ['\xef\xbb\xbf{"key":"a","value":"1","revision":3,"expiresAt":null}\r'],
       [''],
@@ -136,7 +136,7 @@ suite('the directory of a LevelDB', ({ test }) => {
       (name) => `${name} ${statSync(join(path, name)).mtimeMs} ${readFileSync(join(path, name), 'hex')}`
     )
 
-  test('is read with its sublevels, is not changed, and is refused while another process has it open', async () => {
+  test('is read with its sublevels, is not changed, and is rejected while another process has it open', async () => {
     const path = temporaryDirectory()
     expect.match(await read(path).then(() => '', String), 'not the directory of a LevelDB')
     expect.equal(readdirSync(path), [])

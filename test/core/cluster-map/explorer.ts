@@ -2,12 +2,12 @@ import { assert, Prng } from '../../../src/base/index.js'
 import { describeEvent, rulesOf, type Faults, type World } from './worlds.js'
 
 /**
- * The result of exploring all ways in which nodes may create a cluster together (its founding). A world is the state of
- * all nodes at one moment. Events, such as a message or a restart, lead from one world to the next.
+ * The result of exploring all ways in which nodes may bootstrap a cluster together. A world is the state of all nodes
+ * at one moment. Events, such as a message or a restart, lead from one world to the next.
  */
 export interface Exploration {
   readonly worldCount: number
-  /** The combinations of founded clusters that occur in any world, each as cluster ids joined by spaces. */
+  /** The combinations of bootstrapped clusters that occur in any world, each as cluster ids joined by spaces. */
   readonly foundedSets: ReadonlySet<string>
   /**
    * The events that lead to a world in which two nodes belong to different clusters; undefined if there is no such
@@ -31,9 +31,9 @@ export interface Exploration {
 /** The rules of a model check. */
 export interface Model<State> {
   begin(): State
-  /** Visits every world that is one event away. No world may depend on an event that `isFault` to become complete. */
+  /** Visits every successor state. Liveness must hold without the events for which `isFault` is true. */
   successors(world: State, visit: (next: State, event: string, isFault: boolean) => void): void
-  /** Equal for equal worlds. */
+  /** A key that identifies a state, so that the search visits each state once. */
   keyOf(world: State): string
   isSplit(world: State): boolean
   isComplete(world: State): boolean
@@ -46,7 +46,7 @@ interface Edge {
 
 const WORLD_COUNT_MAX = 1_000_000
 
-/** Visits every world of a model. */
+/** Explores all reachable states (worlds) of a model. */
 export function search<State>(
   model: Model<State>
 ): Pick<Exploration, 'worldCount' | 'split' | 'deadEndCount' | 'deadEnd'> & { readonly worlds: readonly State[] } {
@@ -89,7 +89,7 @@ export function search<State>(
   }
 }
 
-/** The founding among the nodes of a configuration file. */
+/** The model in which the nodes of a configuration file bootstrap a cluster. */
 export function listedNodes(faults: Faults): Model<World> {
   const { begin, successors } = rulesOf(faults)
   return {
@@ -105,7 +105,7 @@ export function listedNodes(faults: Faults): Model<World> {
   }
 }
 
-/** Visits every world that can occur while the nodes of a configuration file found their cluster. */
+/** Visits every world that can occur while the nodes of a configuration file bootstrap their cluster. */
 export function explore(faults: Faults): Exploration {
   const { worlds, ...found } = search(listedNodes(faults))
   const maps = new Set(worlds.flatMap(({ founded }) => founded))
@@ -117,7 +117,7 @@ export function explore(faults: Faults): Exploration {
 }
 
 /**
- * Identifies a world by one character for each node and message. Founded clusters are left out, since the messages
+ * Identifies a world by one character for each node and message. Bootstrapped clusters are left out, since the messages
  * contain their maps.
  */
 const keyOf = ({ nodes, messages }: World): string =>

@@ -12,7 +12,7 @@ function expectOneCluster({ split, deadEnd, worldCount }: Exploration, worldCoun
   expect.ok(worldCount >= worldCountMin, `only ${worldCount} worlds were explored`)
 }
 
-suite('founding, with every order of lost, repeated and late messages and restarts', ({ test }) => {
+suite('bootstrapping, with every order of lost, repeated and late messages and restarts', ({ test }) => {
   for (const nodeCount of [2, 3, 4]) {
     test(
       `with ${nodeCount} nodes makes one cluster, and can be completed from every state`,
@@ -34,7 +34,7 @@ suite('founding, with every order of lost, repeated and late messages and restar
   })
 
   test(
-    'with 3 nodes makes one cluster, and can be completed from every state, even if the founder and one other node lose their disks',
+    'with 3 nodes makes one cluster, and can be completed from every state, even if the bootstrap member and one other node lose their disks',
     () => {
       expectOneCluster(explore({ nodeCount: 3, founderWipesMax: 1, otherWipesMax: 1 }), 100_000)
     },
@@ -42,7 +42,7 @@ suite('founding, with every order of lost, repeated and late messages and restar
   )
 
   test(
-    'makes one cluster even if the founder loses its disk repeatedly',
+    'makes one cluster even if the bootstrap member loses its disk repeatedly',
     () => {
       for (const nodeCount of [3, 4]) {
         const { split, completed } = wander(listedNodes({ nodeCount, founderWipesMax: 2, otherWipesMax: 0 }), {

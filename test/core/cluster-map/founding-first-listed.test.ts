@@ -19,7 +19,7 @@ suite('the first-listed node', ({ test }) => {
     expect.is(node.phase, 'waiting')
   })
 
-  test('founds the cluster at once when all others have accepted, and binds their names', () => {
+  test('bootstraps the cluster at once when all others have accepted, and binds their names', () => {
     const node = new TestNode(setupOf(1, { count: 3 }))
     node.hello(2)
     node.hello(3)
@@ -56,7 +56,7 @@ suite('the first-listed node', ({ test }) => {
     expect.is(node.foundedMap?.members[2]?.peer, undefined)
   })
 
-  test('repeats the proposal to nodes that have not answered', () => {
+  test('repeats the proposal to nodes that have not responded', () => {
     const node = new TestNode(setupOf(1))
     for (const number of [2, 3]) node.hello(number)
     node.acceptance(3, X)
@@ -173,7 +173,7 @@ suite('the first-listed node', ({ test }) => {
     expect.is(node.phase, 'member')
   })
 
-  test('is not stopped by refusals that name no cluster', () => {
+  test('is not stopped by rejections that name no cluster', () => {
     const node = new TestNode(setupOf(1))
     node.hello(2)
     expect.equal(node.refusal(2, 'configuration_differs'), [])
@@ -188,7 +188,7 @@ suite('the first-listed node', ({ test }) => {
     expect.equal(node.acceptance(4, Y), [])
   })
 
-  test('founds the cluster at once if it is the only node in the configuration', () => {
+  test('bootstraps the cluster at once if it is the only node in the configuration', () => {
     const node = new TestNode(setupOf(1, { count: 1, replicaSets: undefined }))
     expect.equal(inShort(node.effects), ['found'])
   })

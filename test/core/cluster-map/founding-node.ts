@@ -15,7 +15,7 @@ import { NO_PROMISES, clusterIdOf, inShort, nodeName, peerOf, setupOf } from './
 export const X = clusterIdOf(1)
 export const Y = clusterIdOf(9)
 
-/** One node that takes part in founding a cluster. The test drives it step by step. */
+/** One node that takes part in bootstrapping a cluster. The test drives it step by step. */
 export class TestNode {
   readonly setup: FoundingSetup
   state: FoundingState

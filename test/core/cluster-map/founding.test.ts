@@ -11,7 +11,7 @@ suite('a named node', ({ test }) => {
     expect.equal(node.proposal(X), ['persist', 'found-accept Node1Disk1'])
   })
 
-  test('refuses a second cluster id and names the accepted one, unless the proposal replaces the accepted id', () => {
+  test('rejects a second cluster id and names the accepted one, unless the proposal replaces the accepted id', () => {
     const node = new TestNode(setupOf(2))
     node.proposal(X)
     const again = new TestNode(setupOf(2), { record: node.state.record })
@@ -45,7 +45,7 @@ suite('a named node', ({ test }) => {
     expect.equal([node.phase, node.state.record], ['waiting', NO_PROMISES])
   })
 
-  test('refuses a different configuration and reports the difference', () => {
+  test('rejects a different configuration and reports the difference', () => {
     const node = new TestNode(setupOf(2))
     expect.equal(node.proposal(X, { configuration: 'nodes: 4' }), ['refuse configuration_differs'])
     expect.is(node.reason, 'the cluster sections differ: after "nodes: ", here "2", there "4"')
@@ -72,7 +72,7 @@ suite('a named node', ({ test }) => {
     )
   })
 
-  test('that has accepted a cluster refuses the maps of other clusters', () => {
+  test('that has accepted a cluster rejects the maps of other clusters', () => {
     const node = new TestNode(setupOf(2))
     node.proposal(X)
     expect.equal(node.map(mapOf(Y)), ['refuse foreign_cluster'])
@@ -91,13 +91,13 @@ suite('a named node', ({ test }) => {
     expect.equal(new TestNode(setupOf(3)).map(mapOf(X, 3)), ['adopt'])
   })
 
-  test('refuses a map that is invalid', () => {
+  test('rejects a map that is invalid', () => {
     const node = new TestNode(setupOf(2))
     expect.equal(node.map({ ...mapOf(X), partitions: [] }), ['refuse configuration_differs'])
     expect.match(node.reason, /^the map is wrong: /)
   })
 
-  test('requests the map from a member of its cluster, and refuses nodes of other clusters', () => {
+  test('requests the map from a member of its cluster, and rejects nodes of other clusters', () => {
     const node = new TestNode(setupOf(2))
     expect.equal(node.hello(3, X), ['map-request Node3Disk1'])
     expect.equal(node.hello(3), [])
@@ -107,7 +107,7 @@ suite('a named node', ({ test }) => {
     expect.match(node.reason ?? '', new RegExp(`different clusters, ${X} and ${Y}: .* move its data directory away`))
   })
 
-  test('ignores acceptances, other refusals and timers', () => {
+  test('ignores acceptances, other rejections and timers', () => {
     const node = new TestNode(setupOf(2))
     expect.equal(
       [node.acceptance(3, X), node.refusal(3, 'founding_refused', X), node.step({ kind: 'tick' }, 1e6)],
@@ -142,7 +142,7 @@ suite('a member', ({ test }) => {
     }
   })
 
-  test('refuses every proposal and names its cluster, even for the same id: a founder that still proposes has lost its disk', () => {
+  test('rejects every proposal and names its cluster, even for the same id: a bootstrap member that still proposes has lost its disk', () => {
     const node = new TestNode(setupOf(2), { clusterId: X })
     for (const id of [X, Y]) {
       expect.equal(node.proposal(id), ['refuse founding_refused'])
@@ -150,7 +150,7 @@ suite('a member', ({ test }) => {
     }
   })
 
-  test('refuses nodes of other clusters, by id and by name', () => {
+  test('rejects nodes of other clusters, by id and by name', () => {
     const node = new TestNode(setupOf(2), { clusterId: X })
     expect.equal(node.hello(3, Y), ['refuse foreign_cluster'])
     expect.equal(node.hello(3, X, { clusterName: 'other' }), ['refuse foreign_cluster'])
@@ -163,7 +163,7 @@ suite('a member', ({ test }) => {
 suite('a lone node', ({ test }) => {
   const lone = setupOf(1, { role: 'lone', count: 1, replicaSets: undefined, partitionCount: 16 })
 
-  test('founds its cluster at once, and holds all partitions', () => {
+  test('bootstraps its cluster at once, and holds all partitions', () => {
     const node = new TestNode(lone)
     expect.equal(inShort(node.effects), ['found'])
     expect.equal(node.foundedMap?.systemVoters, [1])
@@ -171,22 +171,22 @@ suite('a lone node', ({ test }) => {
     expect.is(node.foundedMap?.partitions.length, 16)
   })
 
-  test('does not found a cluster if it has accepted or learned of another cluster earlier', () => {
+  test('does not bootstrap a cluster if it has accepted or learned of another cluster earlier', () => {
     for (const record of [{ accepted: X }, { contender: X }]) {
       const node = new TestNode(lone, { record })
       expect.equal([node.phase, node.effects], ['promised', []])
     }
   })
 
-  test('founds the cluster that it once proposed to others, since no other node can found it', () => {
+  test('bootstraps the cluster that it once proposed to others, since no other node can bootstrap it', () => {
     expect.is(new TestNode(lone, { record: { proposed: Y } }).foundedMap?.clusterId, Y)
   })
 })
 
-suite('a joiner', ({ test }) => {
+suite('a joining node', ({ test }) => {
   const joiner = setupOf(7, { role: 'joiner', count: 0 })
 
-  test('never founds a cluster or accepts a proposal, and takes the map of the first member that it reaches', () => {
+  test('never bootstraps a cluster or accepts a proposal, and takes the map of the first member that it reaches', () => {
     const node = new TestNode(joiner)
     expect.equal(node.effects, [])
     expect.equal(node.hello(2), [])
@@ -195,14 +195,14 @@ suite('a joiner', ({ test }) => {
     expect.equal(node.map(mapOf(X)), ['adopt'])
   })
 
-  test('joins an existing cluster, even if it had accepted another cluster that was never founded', () => {
+  test('joins an existing cluster, even if it had accepted another cluster that was never bootstrapped', () => {
     for (const record of [{ contender: X }, { accepted: X }, { proposed: X }])
       expect.equal(new TestNode(joiner, { record }).map(mapOf(Y)), ['adopt'])
   })
 })
 
 suite('the guarantee of a single cluster', ({ test }) => {
-  test('does not hold for four nodes if the founder and an accepting node lose their disks before the others learn of the cluster', () => {
+  test('does not hold for four nodes if the bootstrap member and an accepting node lose their disks before the others learn of the cluster', () => {
     const node3 = new TestNode(setupOf(3))
     const founder = new TestNode(setupOf(1))
     for (const number of [2, 3, 4]) founder.hello(number)

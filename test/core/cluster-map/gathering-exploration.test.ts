@@ -9,11 +9,11 @@ const EXHAUSTED: readonly Gatherers[] = [
   { expected: 3, nodeCount: 3, faultsMax: 1, wipesMax: 1, statuses: 'together' }
 ]
 
-suite('founding with fewer than twice the expected starts', ({ test }) => {
+suite('bootstrapping with fewer than twice the expected starts', ({ test }) => {
   for (const gatherers of EXHAUSTED) {
     const { expected, nodeCount, faultsMax } = gatherers
     test(
-      `by ${expected} of ${nodeCount} nodes with up to ${faultsMax} faults makes one cluster, and can go on from every state`,
+      `by ${expected} of ${nodeCount} nodes with up to ${faultsMax} faults makes one cluster, and can continue from every state`,
       () => {
         const { split, deadEnd, worldCount } = search(gatherings(gatherers))
         expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
@@ -44,7 +44,7 @@ suite('founding with fewer than twice the expected starts', ({ test }) => {
   )
 })
 
-suite('the exploration of nodes that start alike', ({ test }) => {
+suite('the exploration of nodes with identical start options', ({ test }) => {
   test('finds two clusters if twice the expected nodes start in two groups that never meet', () => {
     const model = gatherings({ expected: 2, nodeCount: 4, faultsMax: 0, wipesMax: 0 })
     const { split } = search({

@@ -30,7 +30,7 @@ class Node {
   }
 }
 
-/** Lets all hear each other, until the condition holds or nothing more can happen. */
+/** Exchanges statuses among all nodes until `isOver` holds or nothing more can happen. */
 function talk(nodes: readonly Node[], isOver = (): boolean => false): void {
   for (let round = 0; round < 8; round++)
     for (const node of nodes) for (const other of nodes) if (other !== node && !isOver()) node.hear(other)
@@ -50,26 +50,26 @@ suite('a node that expects others', ({ test }) => {
     for (const { waiting } of nodes) expect.match(waiting, '1 missing; two nodes are named node1')
   })
 
-  test('founds nothing while a fellow has an obstacle, even if the others are enough', () => {
+  test('does not bootstrap while a bootstrap peer has a blocker, even if the others are enough', () => {
     const nodes = [1, 2, 3].map((number) => new Node(expectingSetup(number, 2)))
     nodes[2]!.step({ kind: 'obstacle', obstacle: 'not tried' })
     talk(nodes)
     expect.match(nodes[0]!.waiting, 'none missing; node3 says: not tried')
   })
 
-  test('asks for the operator if its promised cluster would have no quorum without the lost proposer', () => {
+  test('needs operator intervention if its promised cluster would have no quorum without the lost proposer', () => {
     const [stranded, successor] = [promised(), new Node(expectingSetup(1, 2, 1))]
     talk([stranded, successor])
     expect.match(stranded.waiting, /with node1, which is gone.*empty its data directory/)
     expect.match(successor.waiting, 'an interrupted founding binds node2')
   })
 
-  test('does not found a cluster alone after it has promised, when it is started without expect', () => {
+  test('does not bootstrap a cluster alone after it has promised, when it is started without expect', () => {
     const { setup, state } = promised()
     expect.is(new Node({ ...setup, role: 'lone' }, state.record).state.phase.kind, 'promised')
   })
 
-  test('keeps its promise although the founder of a configuration file has called it withdrawn in between', () => {
+  test('keeps its promise although the bootstrap member of a configuration file has called it withdrawn in between', () => {
     const { setup, state } = promised()
     const clusterId = state.record.accepted
     const named = new Node(setupOf(2), state.record)

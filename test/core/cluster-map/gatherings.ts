@@ -17,9 +17,9 @@ export const expectingSetup = (number: number, count: number, wipes = 0): Foundi
 })
 
 /**
- * The nodes of a model check of founding with `expect`. At any time a node may hear the present status of any other, or
- * not. Each of these counts as a fault: a restart, a lost disk, a lost connection, and a status that is held back and
- * then arrives at any later time, after newer ones, even if its sender is long gone.
+ * The nodes of a model check of bootstrapping with `expect`. At any time a node may receive the current status of any
+ * other, or not. Each of these counts as a fault: a restart, a lost disk, a lost connection, and a status that is held
+ * back and then arrives at any later time, after newer ones, even if its sender is long gone.
  */
 export interface Gatherers {
   readonly expected: number
@@ -28,8 +28,8 @@ export interface Gatherers {
   /** How many of the faults may be lost disks. */
   readonly wipesMax: number
   /**
-   * Three nodes with faults have too many worlds, unless no status is held back (`single`), or a node also hears all
-   * others in one event (`together`). Default: `late`, without such a limit.
+   * Limits the state space, which is too large for three nodes with faults. `single`: no status is delayed. `together`:
+   * in addition, a node receives all other statuses in one event. `late` (default): no limit.
    */
   readonly statuses?: 'late' | 'single' | 'together'
 }
@@ -50,13 +50,14 @@ export interface GatheringWorld {
   readonly nodes: readonly Gatherer[]
   readonly held: readonly Status[]
   readonly faults: number
-  /** All clusters that were ever founded, also on disks that are lost now. */
+  /** All clusters that were ever bootstrapped, also on disks that are lost now. */
   readonly founded: readonly ClusterId[]
 }
 
 /**
- * The rules of that check. No node ever hears of a founded cluster, because joining it would only leave it fewer ways
- * to found another. A world is complete if some node has a cluster, or if one of two rightly asks for the operator.
+ * The model of bootstrapping with `expect`. No node ever hears of a bootstrapped cluster, because joining it would only
+ * leave it fewer ways to bootstrap another. A world is complete if some node has a cluster, or if one of two correctly
+ * requests operator intervention.
  */
 export function gatherings({
   expected,
@@ -158,7 +159,7 @@ export function gatherings({
           'restart',
           true
         )
-        // To keep the worlds few, only a status with a proposal or a promise is held back.
+        // To keep the state space small, only a status with a proposal or a promise is delayed.
         const { proposal, promised } = own.fellow.status
         if (arrival === 'late' && (proposal ?? promised) !== undefined && !world.held.includes(own))
           visit({ ...world, held: [...world.held, own], faults: world.faults + 1 }, `node${number}: held back`, true)

@@ -78,7 +78,7 @@ suite('the first map', ({ test }) => {
     })
   }
 
-  test('has a majority of bound system voters whenever a majority of the nodes other than the founder has accepted', () => {
+  test('has a majority of bound system voters whenever a majority of the nodes other than the bootstrap member has accepted', () => {
     for (let count = 1; count <= 12; count++) {
       const needed = count === 1 ? 0 : Math.floor((count - 1) / 2) + 1
       const map = foundMap(plan(count, [1, ...Array.from({ length: needed }, (_, at) => count - at)]))
@@ -87,7 +87,7 @@ suite('the first map', ({ test }) => {
     }
   })
 
-  test('places the partitions as configured, or all on the founder', () => {
+  test('places the partitions as configured, or all on the bootstrap member', () => {
     const halves = (left: number[], right: number[]): unknown[] => [
       { id: 0, range: { first: 0, last: 511 }, replicas: left, initialVoters: left.slice(0, 1), merge: undefined },
       { id: 1, range: { first: 512, last: 1023 }, replicas: right, initialVoters: right.slice(0, 1), merge: undefined }
@@ -132,7 +132,7 @@ suite('map commands', ({ test }) => {
     expect.is(second.map, first.map)
   })
 
-  test('refuse a name that is bound to another peer', () => {
+  test('reject a name that is bound to another peer', () => {
     for (const command of [bind(1, peerOf(2)), admit(1, peerOf(2))]) {
       const step = applyMapCommand(map, command)
       expect.is(refusal(step.outcome), `name_taken: node1 is the name of peer ${peerOf(1)}`)
@@ -140,13 +140,13 @@ suite('map commands', ({ test }) => {
     }
   })
 
-  test('refuse a second name for one peer', () => {
+  test('reject a second name for one peer', () => {
     for (const command of [bind(2, peerOf(1)), admit(9, peerOf(1))]) {
       expect.is(refusal(applyMapCommand(map, command).outcome), `name_taken: peer ${peerOf(1)} is member node1 already`)
     }
   })
 
-  test('refuse to bind a name that is not in the configuration', () => {
+  test('reject to bind a name that is not in the configuration', () => {
     expect.is(
       refusal(applyMapCommand(map, bind(9)).outcome),
       'configuration_differs: the cluster has no member named node9'
@@ -242,7 +242,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     expect.match(refusal(applyMapCommand(step.map, place([4])).outcome), /^outdated/)
   })
 
-  test('refuse to place replicas on unknown, unbound or leaving members, twice on the same member, or for unknown partitions', () => {
+  test('reject to place replicas on unknown, unbound or leaving members, twice on the same member, or for unknown partitions', () => {
     for (const to of [[9], [1, 1], [1, 9]])
       expect.match(refusal(applyMapCommand(map, place(to)).outcome), /^placement_impossible/, to.join())
     const unbound = foundMap(plan(4, [1, 2, 3]))
@@ -288,7 +288,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     )
   })
 
-  test('declare a member lost; its successor gets the copies that the configuration placed on it', () => {
+  test('declare a member lost; its successor gets the replicas that the configuration placed on it', () => {
     const three = foundMap(plan(3, [1, 2, 3]))
     const placed = foundMap(plan(3, [1, 2, 3], { replicaSets: [[0], [1]] }))
     const lost = applyMapCommand(placed, { kind: 'lose', member: member(2) })
@@ -379,7 +379,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     )
   })
 
-  test('cancel the leave of a member if a recovery leaves too few others for all copies', () => {
+  test('cancel the leave of a member if a recovery leaves too few others for all replicas', () => {
     const leaving = applyMapCommand(map, { kind: 'leave', member: member(4) }).map
     const recovered = (...lost: readonly number[]): unknown[] =>
       applyMapCommand(leaving, { kind: 'recover', lost: lost.map(member), groups: [] }).map.members.map(
@@ -430,7 +430,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
 
     const spread = foundMap(plan(4, [1, 2, 3, 4]))
     const automatic = { partitionCount: 2, replicaCount: 3, groups: [] }
-    // Has already merged in partition 1.
+    // The recovered replica has already absorbed partition 1.
     const recovery = { member: member(4), term: toTerm(99), isEmpty: false, lastBucket: toBucket(1023) }
     for (const sealedAt of [undefined, { index: toLogIndex(5), term: toTerm(1) }]) {
       const partitions = spread.partitions.map((each, place) => ({
@@ -475,7 +475,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     }
   })
 
-  test('remove a lost member that was a whole group of the last plan, if the coordinator now places the copies', () => {
+  test('remove a lost member that was a whole group of the last plan, if the coordinator now places the replicas', () => {
     const automatic = foundMap(plan(3, [1, 2, 3]))
     const partitionCount = automatic.partitions.length
     const from = { partitionCount, replicaCount: 0, groups: [[2], [3]].map((group) => group.map(member)) }
@@ -595,7 +595,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     }
   })
 
-  test('refuse a leave if the copies could not be placed, if the configuration places replicas on the member, or if no other member is left', () => {
+  test('reject a leave if the replicas could not be placed, if the configuration places replicas on the member, or if no other member is left', () => {
     const three = foundMap(plan(3, [1, 2, 3]))
     expect.match(
       refusal(applyMapCommand(three, { kind: 'leave', member: member(3) }).outcome),
@@ -620,7 +620,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     expect.match(refusal(applyMapCommand(map, { kind: 'leave', member: member(9) }).outcome), /^unknown_member/)
   })
 
-  test('are refused after the last epoch, which only a faulty member names', () => {
+  test('are rejected after the last epoch, which only a faulty member names', () => {
     expect.match(
       refusal(applyMapCommand({ ...map, epoch: toEpoch(Number.MAX_SAFE_INTEGER) }, admit(9)).outcome),
       /last epoch/

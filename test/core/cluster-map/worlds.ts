@@ -13,12 +13,12 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
 
 /**
- * The number of nodes and their possible faults, for a model check of founding: how the nodes listed in a configuration
- * file agree on a new cluster. Crashes are always possible, and so are lost, repeated or late messages.
+ * The number of nodes and their possible faults, for a model check of bootstrapping: how the nodes listed in a
+ * configuration file agree on a new cluster. Crashes are always possible, and so are lost, repeated or late messages.
  */
 export interface Faults {
   readonly nodeCount: number
-  /** How many times the founder, which is the first node in that file, may lose its disk. */
+  /** How many times the bootstrap member, which is the first node in that file, may lose its disk. */
   readonly founderWipesMax: number
   /** How many disks the other nodes may lose in total. */
   readonly otherWipesMax: number
@@ -121,7 +121,7 @@ export function rulesOf(faults: Faults): Rules {
     }
   }
 
-  /** Completes a step with all its effects: persisted data is durable, and messages are sent. */
+  /** Executes all effects of a step: persisted data is durable, and messages are sent. */
   function carriedOut(node: NodeWorld, { state, effects }: FoundingStep): Reaction {
     const { position, wipes, gone } = node
     const sender = { peer: peerOf(position + 1, wipes), name: nodeName(position + 1) }

@@ -121,7 +121,7 @@ suite('storage keys', ({ test }) => {
     )
   })
 
-  test('that no node has written are refused', () => {
+  test('that no node has written are rejected', () => {
     for (const hex of [
       '',
       '00',
@@ -162,7 +162,7 @@ suite('storage keys', ({ test }) => {
     expect.is(describeKey(Buffer.from('7f01', 'hex')), 'unknown key 7f01')
   })
 
-  test('with partitions of two bytes, from before partitions could split, are refused', () => {
+  test('with partitions of two bytes, from before partitions could split, are rejected', () => {
     const peer = Buffer.from(PEER).toString('hex')
     for (const hex of ['21ffff', '220003', '230003', '240003', '250003', '3000030000000000000102', `400003${peer}`]) {
       expect.throws(
@@ -173,7 +173,7 @@ suite('storage keys', ({ test }) => {
     }
   })
 
-  test('of any bytes are refused, or parsed to values that give the same key', () => {
+  test('of any bytes are rejected, or parsed to values that give the same key', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 14 }), (bytes) => {
         try {

@@ -120,7 +120,7 @@ suite('crc32', ({ test }) => {
     expect.is(crc32(new Uint8Array(new ArrayBuffer(0)), 5), 5)
   })
 
-  test('agrees with zlib on any part of any bytes, short or long, in one piece or in two', () => {
+  test('agrees with zlib on any part of any bytes, short or long, in one chunk or in two', () => {
     fc.assert(
       fc.property(anyBytes, fc.nat(200), fc.nat(200), (bytes, left, right) => {
         const [start, end] = [Math.min(left, right, bytes.length), Math.min(Math.max(left, right), bytes.length)]
@@ -256,7 +256,7 @@ suite('value records', ({ test }) => {
     )
   })
 
-  test('with a correct checksum but an invalid content are refused with the name of their key', () => {
+  test('with a correct checksum but an invalid content are rejected with the name of their key', () => {
     for (const [hex, pattern] of [
       ['', /unknown value format/],
       ['0201', /this copy has no bytes of the value/],
@@ -290,7 +290,7 @@ suite('meta records', ({ test }) => {
     expect.is(decodeBatchNumber(encodeBatchNumber(toBatchNumber(2 ** 40))), 2 ** 40)
   })
 
-  test('of founding promises are decoded again', () => {
+  test('of bootstrap promises are decoded again', () => {
     const record = { proposed: CLUSTER, accepted: undefined, contender: toClusterId('f'.repeat(32)) }
     expect.equal(decodeFoundingRecord(encodeFoundingRecord(record)), record)
     const none = { proposed: undefined, accepted: undefined, contender: undefined }
@@ -459,7 +459,7 @@ suite('meta records', ({ test }) => {
     expect.is(decodeBatchNumber(record), 5)
   })
 
-  test('with a correct checksum but an invalid content are refused with the name of their key', () => {
+  test('with a correct checksum but an invalid content are rejected with the name of their key', () => {
     const node = (hex: string): Buffer => withChecksum(nodeKey(), Buffer.from(hex, 'hex'))
     expect.throws(() => decodeNodeRecord(node('')), isDecodeError(/^node: name is missing/))
     expect.throws(() => decodeNodeRecord(node('0a022f2e')), isDecodeError(/^node: not a node name/))
@@ -473,7 +473,7 @@ suite('meta records', ({ test }) => {
     )
   })
 
-  test('of any bytes are decoded or refused, without another error', () => {
+  test('of any bytes are decoded or rejected, without another error', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (payload) => {
         for (const decode of [

@@ -47,7 +47,7 @@ suite('the sides of buckets', ({ test }) => {
     expect.is(decodeValueRecord(back, record).revision, 5)
   })
 
-  test('are refused if their values are impossible', () => {
+  test('are rejected if their values are impossible', () => {
     const draft = { range: range(5, 9), isReplaced: true }
     expect.equal(decodeDraft(P, encodeDraft(P, draft)), draft)
     const isRefused = (error: unknown): boolean => error instanceof DecodeError

@@ -37,7 +37,7 @@ const blockOf = (keys: SavedKey[], fields: Partial<Block> = {}): Block => ({
 const textOf = (stored: StoredValue | undefined): string | undefined =>
   stored && `${Buffer.from(stored.value).toString('hex')} until ${stored.expiresAtMs}`
 
-/** A state with its overlay and a disk, put together as in `KvMachine`. */
+/** A `KvState` with its write buffer and a disk, wired as in `KvMachine`. */
 class Replica {
   readonly state: KvState
   readonly overlay = new ValueOverlay(10_000)
@@ -97,7 +97,7 @@ class Replica {
     }
   }
 
-  /** All records but those of slots. */
+  /** All records except those of idempotency slots. */
   get contents(): string[] {
     this.store()
     this.flush()
@@ -129,7 +129,7 @@ suite('a block', ({ test }) => {
     expect.equal(replica.contents, ['c 32 until undefined'])
   })
 
-  test('is applied at most once, however late a copy comes', () => {
+  test('is applied at most once, however late a duplicate arrives', () => {
     const replica = new Replica()
     const block = blockOf([saved('a', '1')], { deadlineMs: 10 + BLOCK_DEADLINE_MS_MAX })
     expect.equal(replica.write(block, 9), { kind: 'untimely', timeMs: 9 })
@@ -217,7 +217,7 @@ suite('a block', ({ test }) => {
     )
   })
 
-  test('is refused with the place of its fault', () => {
+  test('is rejected with the position of the error', () => {
     const [a, b] = [saved('a', '1'), saved('b', '1')]
     const many = Array.from({ length: 1025 }, (_, at) => saved(String(1000 + at), ''))
     for (const [block, message] of [

@@ -28,7 +28,10 @@ class Store {
     this.apply({ origins: [from([{ sequence: this.#sequence++, write }])] })
   }
 
-  /** Reads a few records of the order by expiry. @returns delivers them, or undefined if nothing has to be read */
+  /**
+   * Reads a few records of the expiry index. @returns a function that delivers them, or undefined if there is nothing
+   * to read
+   */
   read(countMax: number): (() => void) | undefined {
     const { expired } = this.state.counts
     const [place] = expired.unread(this.timeMs)
@@ -55,7 +58,7 @@ class Store {
 }
 
 suite('the count of expired keys', ({ test }) => {
-  test('is never too high, and exact once the order is read, through renewals, clears, restarts and many seconds', () => {
+  test('is never too high, and exact once the expiry index is read, through renewals, clears, restarts and many seconds', () => {
     const random = new Prng('expired keys')
     const below = (count: number): number => random.uint32() % count
     const store = new Store()

@@ -12,8 +12,8 @@ const forget = ({ state, read }: TestPartition, forgetMs: number): readonly stri
 const kindOf = (partition: TestPartition, origin: OriginCommands): string | undefined =>
   partition.results(origin)[0]?.kind
 
-suite('the sessions of members without copies', ({ test }) => {
-  test('are removed when idle, and their writes are refused even after the session has begun again', () => {
+suite('the sessions of members without replicas', ({ test }) => {
+  test('are removed when idle, and their writes are rejected even after the session has begun again', () => {
     const partition = new TestPartition()
     partition.apply(from([set(0, 'a')]), began(10, 0), began(20, 0, 'a', peerId(2)))
     expect.equal(forget(partition, 10), [peerId(1)])
@@ -30,7 +30,7 @@ suite('the sessions of members without copies', ({ test }) => {
     expect.is(partition.state.revision, 4)
   })
 
-  test('stay refused after a split, a merge in either order, and a restart', () => {
+  test('stay rejected after a split, a merge in either order, and a restart', () => {
     for (const name of ['a', 'x']) {
       const left = new TestPartition(stateOf(undefined, 1))
       const right = new TestPartition(new KvState({ ...left.state.split(toBucket(1)), bucketOf }))
@@ -69,7 +69,7 @@ suite('the sessions of members without copies', ({ test }) => {
       })
       partition.state.apply({ origins, forgetMs: Math.max(0, first - 101) }, partition.read)
     }
-    expect.is(partition.state.revision, 100_000) // none was refused for the limit of 200 sessions
+    expect.is(partition.state.revision, 100_000) // none was rejected for the limit of 200 sessions
     forget(partition, 100_000)
     expect.equal([...partition.state.sessions()], [])
   })

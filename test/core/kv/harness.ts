@@ -38,8 +38,8 @@ export const del = (sequence: number, name: string): PlainCommand => ({
 export const bucketOf = (bytes: Uint8Array): Bucket => (bytes[0] === 0x78 ? 1 : 0) as Bucket
 
 /**
- * Puts a write into the overlay (applied values that are not in the database yet), and at once marks it as stored by
- * disk batch `batch`.
+ * Puts a write into the write buffer (applied values that are not in the database yet), and at once marks it as stored
+ * by disk batch `batch`.
  */
 export function putStored(
   overlay: ValueOverlay,

@@ -7,7 +7,7 @@ import { key, putStored } from './harness.js'
 const value = (text: string, revision = 1): StoredValue => ({ value: key(text), revision: toRevision(revision) })
 const batch = toBatchNumber
 
-suite('overlay', ({ test }) => {
+suite('write buffer', ({ test }) => {
   test('contains written values and deletions, and nothing about other keys', () => {
     const overlay = new ValueOverlay()
     expect.is(overlay.get(toBucket(0), key('a')), undefined)
@@ -147,7 +147,7 @@ suite('overlay', ({ test }) => {
   })
 })
 
-suite('overlay, after a large batch has become durable', ({ test, beforeEach }) => {
+suite('write buffer, after a large batch has become durable', ({ test, beforeEach }) => {
   const COUNT = 1000
   const LAST = String(COUNT - 1)
   let overlay: ValueOverlay

@@ -92,7 +92,7 @@ suite('session records', ({ test }) => {
     expect.is(decodeSession(PEER, Buffer.concat([payload({}), Buffer.from('7a0161', 'hex')])).floor, 100)
   })
 
-  test('that no node has written are refused', () => {
+  test('that no node has written are rejected', () => {
     for (const [wrong, pattern] of [
       [Buffer.alloc(0), /lacks generation/],
       [
@@ -121,7 +121,7 @@ suite('session records', ({ test }) => {
       )
   })
 
-  test('of any bytes are refused, or decoded to a session that is the same after encoding and decoding', () => {
+  test('of any bytes are rejected, or decoded to a session that is the same after encoding and decoding', () => {
     const columns = fc.record({
       runs: fc.array(fc.nat(30), { maxLength: 4 }),
       sequences: fc.array(fc.nat(9), { maxLength: 6 }),

@@ -59,7 +59,7 @@ suite('a partition that splits', ({ test }) => {
     expect.is(left.state.slice.sizeBytes + right.state.slice.sizeBytes, sizeOf(left) + sizeOf(right))
   })
 
-  test('answers a repeated command in the half that has its key, with the first result', () => {
+  test('responds to a retried command in the half that has its key, with the first result', () => {
     const left = whole()
     const before = left.results(from([set(0, '0a'), set(1, '7a')]))
     const right = splitOff(left, 4)
@@ -92,7 +92,7 @@ suite('a partition that absorbs its right neighbour', ({ test }) => {
     expect.equal([left.state.keyCount, left.state.slice.sizeBytes], [2, sizeOf(left)])
   })
 
-  test('knows the results of both, and refuses commands that either of them had forgotten', () => {
+  test('knows the results of both, and rejects commands that either of them had forgotten', () => {
     const left = whole()
     const right = splitOff(left, 4)
     left.apply(from([set(8, '0a')], { floor: 3 }))

@@ -124,7 +124,7 @@ suite('commands', ({ test }) => {
 })
 
 suite('sessions', ({ test }) => {
-  test('answer a repeated sequence number with the same result and without an effect', () => {
+  test('return the same result for a repeated sequence number, without an effect', () => {
     const partition = new TestPartition()
     const first = partition.results(from([set(3, 'a'), del(4, 'a'), del(5, 'a')]))
     const again = partition.apply(from([set(3, 'a', 'other'), del(4, 'b'), set(5, 'a')]))
@@ -145,7 +145,7 @@ suite('sessions', ({ test }) => {
     expect.is(partition.contents, 'a=v5@3')
   })
 
-  test('refuse numbers below the floor, whether they were applied or not', () => {
+  test('reject numbers below the floor, whether they were applied or not', () => {
     const partition = new TestPartition()
     partition.apply(from([set(3, 'a'), set(7, 'a')]))
     expect.equal(partition.results(from([set(3, 'a'), set(4, 'a'), set(6, 'b')], { floor: 6 })), [
@@ -203,7 +203,7 @@ suite('sessions', ({ test }) => {
     expect.equal(partition.apply(from([set(9, 'b')])).changedSessions, [], 'an old generation')
   })
 
-  test('refuse a number above the highest possible floor', () => {
+  test('reject a number above the highest possible floor', () => {
     const partition = new TestPartition()
     expect.equal(partition.results(from([set(SEQUENCE_MAX, 'a'), set(SEQUENCE_MAX + 1, 'a')])), [
       { kind: 'set', revision: 1 },
@@ -212,7 +212,7 @@ suite('sessions', ({ test }) => {
     expect.equal(partition.results(from([set(SEQUENCE_MAX, 'a')], { floor: SEQUENCE_MAX + 1 })), [EXPIRED])
   })
 
-  test('can tell in advance what a repeated command would be answered', () => {
+  test('can look up the result of a retried command in advance', () => {
     const partition = new TestPartition()
     const lookup = (generation: number, sequence: number): unknown =>
       partition.state.lookup(peerId(0), toGeneration(generation), sequence)
@@ -287,7 +287,7 @@ suite('session limits', ({ test }) => {
     expect.equal(partition.apply(from([set(0, 'a')], { peer: peerId(1) })).changedSessions, [peerId(1)])
   })
 
-  test('refuse stored sessions that cannot be from one partition', () => {
+  test('reject stored sessions that cannot be from one partition', () => {
     const sessions = [1, 1].map((number) => decodeSession(peerId(number), Buffer.from('080110001801', 'hex')))
     const slice = emptySlice({ first: toBucket(0), last: toBucket(0) })
     expect.throws(
@@ -296,7 +296,7 @@ suite('session limits', ({ test }) => {
     )
   })
 
-  test('refuse new origins if the table is full, and never remove a session to make room for them', () => {
+  test('reject new origins if the table is full, and never remove a session to make room for them', () => {
     const partition = new TestPartition(stateOf({ ...SESSION_LIMITS, sessionsMax: 1 }))
     partition.apply(from([set(0, 'a')], { generation: 2 }))
     const applied = partition.apply(from([set(0, 'a')], { peer: peerId(1) }))

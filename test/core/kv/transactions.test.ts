@@ -63,7 +63,7 @@ class Store {
     return this.apply({ ...entry, origins: [from([{ sequence, write }])] })
   }
 
-  /** The result in short: the outcome, or each operation's kind with its value. */
+  /** Applies a transaction and summarizes its result: the outcome, or each operation's kind with its value. */
   run(
     operations: readonly Operation[],
     {
@@ -134,7 +134,7 @@ suite('a transaction', ({ test }) => {
     expect.is(store.run([set('b', '')], { checks: holding }), 'r2: set true')
   })
 
-  test('adds only to integers of 64 bits, and aborts or continues as asked', () => {
+  test('adds only to integers of 64 bits, and aborts or continues as requested', () => {
     const store = new Store()
     for (const text of ['', ' 1', '+1', '01', '-0', '1.0', '1\n', '9223372036854775808'])
       expect.is(store.run([set('a', text), add('a', -1n)]), 'invalid 1 not_an_integer', text)
@@ -192,7 +192,7 @@ suite('a transaction', ({ test }) => {
     expect.is(new Store().run([set('a', ''), set('x', '')]), 'misrouted')
   })
 
-  test('that is logged again gets its first answer, also a conflict, and also from a session that was stored', () => {
+  test('that is logged again gets its first result, also a conflict, and also from a session that was stored', () => {
     const store = new Store()
     const create = (sequence: number): string =>
       store.run([set('a', '')], { checks: [{ kind: 'absent', key: key('a') }], sequence })
@@ -204,7 +204,7 @@ suite('a transaction', ({ test }) => {
     expect.is(store.records.size, 0)
   })
 
-  test('that is logged again gets its first answer from the other half of a split, and after a merge', () => {
+  test('that is logged again gets its first result from the other half of a split, and after a merge', () => {
     const [left, right] = [new Store(), new Store()]
     const count = (store: Store, sequence: number): string => store.run([add('x', 1n)], { sequence })
     expect.is(count(left, 0), 'r1: add 1')
@@ -230,7 +230,7 @@ suite('a transaction', ({ test }) => {
     )
   })
 
-  test('whose answer has given way to 64 KiB of newer ones is still told that it was committed', () => {
+  test('whose result was evicted by 64 KiB of newer ones is still reported as committed', () => {
     const store = new Store()
     store.run([set('a', 'x'.repeat(20_000))])
     const run = (sequence: number): string => store.run([add('n', 1n), get('a')], { sequence })
@@ -257,7 +257,7 @@ suite('a transaction', ({ test }) => {
   })
 })
 
-suite('a slot', ({ test }) => {
+suite('an idempotency slot', ({ test }) => {
   const inSlot = (
     store: Store,
     idempotencySequence: number,
@@ -266,7 +266,7 @@ suite('a slot', ({ test }) => {
     name = 's'
   ): string => store.run([operation], { idempotencyKey: key(name), idempotencySequence, timeMs })
 
-  test('applies a higher sequence number, repeats the answer to the same, and refuses a lower one', () => {
+  test('applies a higher sequence number, returns the stored result for the same, and rejects a lower one', () => {
     const store = new Store()
     expect.equal(
       [1, 1, 3, 2, 1, 3].map((sequence) => inSlot(store, sequence)),
@@ -275,7 +275,7 @@ suite('a slot', ({ test }) => {
     expect.is(inSlot(store, 3, 0, add('n', 2n)), 'refused idempotency_key_reused')
   })
 
-  test('is apart from the idempotency key of the same bytes', () => {
+  test('is distinct from the idempotency key of the same bytes', () => {
     const store = new Store()
     const plain = (): string => store.run([add('n', 1n)], { idempotencyKey: key('s') })
     expect.equal(
@@ -312,7 +312,7 @@ suite('a slot', ({ test }) => {
 })
 
 suite('expiry', ({ test }) => {
-  test('a key is gone when the logged time reaches its end, and an older time does not bring it back', () => {
+  test('a key is gone when the logged time reaches its expiry, and an older time does not bring it back', () => {
     const store = new Store()
     expect.is(
       store.run([set('a', '1', after(50)), set('b', '1', { kind: 'at', ms: 1040 })], { timeMs: 1000, aheadMs: 20 }),
@@ -324,7 +324,7 @@ suite('expiry', ({ test }) => {
     expect.is(store.state.keyCount, 2)
   })
 
-  test('to every check and operation, a key that has ended and is still on the disk is like one that was removed', () => {
+  test('to every check and operation, a key that has expired and is still on the disk is like one that was removed', () => {
     const a = key('a')
     const checks: Check[] = [
       { kind: 'absent', key: a },
@@ -348,7 +348,7 @@ suite('expiry', ({ test }) => {
         store.apply({ timeMs: 1050 })
         if (isRemoved) store.removeAll()
         const answer = 'op' in step ? store.run([step, get('a')]) : store.run([get('a')], { checks: [step] })
-        // Without the revisions, of which the removal has used one.
+        // Strips the revisions, because the removal has consumed one.
         return answer.replace(/^r\d: /, '').replace(/(value \d) \d/, '$1')
       })
     expect.equal(answers(false), answers(true))
@@ -376,7 +376,7 @@ suite('expiry', ({ test }) => {
     )
   })
 
-  test('is told once, by the removal or by a write that meets the key, and a key that was written again is not removed', () => {
+  test('is reported once, by the removal or by a write that meets the key, and a key that was written again is not removed', () => {
     const store = new Store()
     store.run([set('a', '1', after(5)), set('b', '1', after(5)), set('c', '1', after(5))], { timeMs: 1000 })
     expect.equal(store.write({ op: 'set', key: key('a'), value: key('2') }, { timeMs: 1005 }), {

@@ -40,7 +40,7 @@ suite('an unflushed write', ({ test }) => {
     expect.equal(read, values)
   })
 
-  test('is cached once it is stored, unless it belongs to the order by expiry', () => {
+  test('is cached once it is stored, unless it belongs to the expiry index', () => {
     const twos = Buffer.alloc(8, 2) // 2 is also the kind of an expiry record
     const records = [
       expiryRecordKey(1, key),

@@ -56,7 +56,7 @@ suite('cache of values', ({ test }) => {
     }
   })
 
-  test('stays small if the same keys are written again and again, and keeps the newest value of each, also of those that rest', () => {
+  test('stays small if the same keys are written again and again, and keeps the newest value of each, also of idle keys', () => {
     const random = new Prng('overwrites')
     const cache = new ValueCache(24 * 1024 * 1024)
     const keys = Array.from({ length: 1000 }, (_, i) => `\xffkey ${i}`)
@@ -103,7 +103,7 @@ suite('cache of values', ({ test }) => {
     }
   })
 
-  test('keeps values that an overlay releases, and forgets them if the database is replaced', () => {
+  test('keeps values that a write buffer releases, and forgets them if the database is replaced', () => {
     const overlay = new ValueOverlay(10_000)
     putStored(overlay, key('a'), value('1'), 1)
     overlay.release(toBatchNumber(1))

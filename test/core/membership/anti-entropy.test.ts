@@ -11,8 +11,8 @@ const version = (number: number, statement: string): MemberVersion => {
 }
 
 /**
- * Sends the node under test a digest (a list of versions of member records) from member 9, and returns the answer: the
- * records that the node sends (`told`), and those that it requests (`wants`). Each request names a member, and the
+ * Sends the node under test a digest (a list of versions of member records) from member 9, and returns the response:
+ * the records that the node sends (`told`), and those that it requests (`wants`). Each request names a member, and the
  * version that the record must be newer than.
  */
 function answer(
@@ -68,7 +68,7 @@ const ALL = [
 ]
 
 suite('membership: anti-entropy by digest', ({ test }) => {
-  test('a member with the same view is sent nothing and asked for nothing', () => {
+  test('a member with the same view is sent no records and no requests', () => {
     expect.equal(answer(holder(), { listed: ALL }), { told: [], wants: [] })
   })
 
@@ -93,7 +93,7 @@ suite('membership: anti-entropy by digest', ({ test }) => {
     )
   })
 
-  test('a member with newer records is asked for those, and no others', () => {
+  test('a member with newer records gets a request for those, and no others', () => {
     const listed = [...ALL, version(7, 'alive@1.0'), version(8, 'dead@4.0')]
     expect.equal(answer(holder(), { listed }).wants, ['7 above alive@0.0', '8 above alive@0.0'])
     expect.equal(answer(holder(), { listed: [version(2, 'alive@1.4'), version(4, 'alive@2.0')] }).wants, [

@@ -16,8 +16,8 @@ const options = {
 
 /**
  * One random history of 7 nodes, in which 2 % of all messages are lost. For about 30 s, nodes are killed, restarted,
- * moved to another port, paused or cut off, and some leave. Then all nodes run and are connected again, and `healMs` is
- * the time until they have the same view.
+ * moved to another port, paused or isolated, and some leave. Then all nodes run and are connected again, and `healMs`
+ * is the time until they have the same view.
  */
 function chaos(seed: string): { readonly world: World; readonly healMs: number } {
   const world = new World({ seed, options, delayMs: [1, 20], lossPerMille: 20 })

@@ -88,7 +88,7 @@ suite('membership: defects of other implementations', ({ test }) => {
     expect.ok(tookMs < 20_000, `took ${tookMs} ms`)
   })
 
-  test('[defect memberlist #357] given hostile frames, when they are decoded, then they are refused before any object is built from them', () => {
+  test('[defect memberlist #357] given hostile frames, when they are decoded, then they are rejected before any object is built from them', () => {
     const frames = ['0aff', '0a06320408011201', '0a082a060a04aaaaaaaa', `0a04${'ff'.repeat(4)}`]
     for (const frame of frames)
       expect.throws(

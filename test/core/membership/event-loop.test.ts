@@ -22,7 +22,7 @@ class Live {
   pings = 0
   /**
    * The highest local health score so far (Lifeguard: 0 is healthy, higher is worse). A test could miss the peak in the
-   * current score, since the next answered probe lowers it again at once.
+   * current score, since the next acked probe lowers it again at once.
    */
   localHealthMax = 0
   /** Called for every ping. The ack follows as an input in a later turn. */

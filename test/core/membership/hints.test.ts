@@ -189,7 +189,7 @@ suite('membership: hints and stalls', ({ test }) => {
     expect.is(seen, 5, 'seeds in which the ring comes to member 5 first')
   })
 
-  test('a peer that does not answer other messages is pinged at once, however many probes are in flight', () => {
+  test('a peer that does not respond to other messages is pinged at once, however many probes are in flight', () => {
     const solo = new Solo(1)
     for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
@@ -245,7 +245,7 @@ suite('membership: hints and stalls', ({ test }) => {
     for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
     for (const number of [2, 3, 4]) solo.silentPeers.add(peerOf(number))
     while (!solo.run(solo.nowMs + 1).some(({ sends }) => sends.some(({ message }) => message.kind === 'ping'))) {
-      /* until one is probed */
+      /* wait until a member is probed */
     }
     solo.silentPeers.clear()
     solo.nowMs += 30_000

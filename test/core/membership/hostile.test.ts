@@ -54,7 +54,7 @@ suite('membership: limits and hostile peers', ({ test }) => {
     expect.ok(solo.core.takeEffects().remember.length <= 1024)
   })
 
-  test('the number of members is limited: a joiner replaces the member that has been dead for longest, or is refused', () => {
+  test('the number of members is limited: a joining node replaces the member that has been dead for longest, or is rejected', () => {
     const solo = new Solo(1, { options: { membersMax: 4 } })
     for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
     expect.is(solo.core.aliveCount, 5)
@@ -116,7 +116,7 @@ suite('membership: limits and hostile peers', ({ test }) => {
     expect.is(messagesTo(solo, 3).length, 1)
   })
 
-  test('a helper that is asked about itself answers directly, and a relayed ack must come from the target', () => {
+  test('a helper that is itself the target acks directly, and a relayed ack must come from the target', () => {
     const solo = new Solo(1)
     for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
@@ -139,7 +139,7 @@ suite('membership: limits and hostile peers', ({ test }) => {
     )
   })
 
-  test('a new peer that never answers is sent a limited number of digests, and none once its connection is closed', () => {
+  test('a new peer that never responds is sent a limited number of digests, and none once its connection is closed', () => {
     const solo = new Solo(1)
     solo.core.connectionOpened(peerOf(2), 0)
     solo.core.connectionOpened(peerOf(3), 0)

@@ -29,7 +29,7 @@ suite('membership: leaving', ({ test }) => {
     expect.is(others[0]!.told(b).at(-1), 'restarted')
   })
 
-  test('[M21] [defect memberlist aadad4b] given a member that left and is still running, when it is probed or an old alive record arrives, then it answers and remains left', () => {
+  test('[M21] [defect memberlist aadad4b] given a member that left and is still running, when it is probed or an old alive record arrives, then it responds and remains left', () => {
     const world = new World({ seed: 'leaving' })
     const nodes = world.cluster(8)
     const b = nodes[7]!

@@ -14,12 +14,12 @@ import { record, signaturesOf } from './records.js'
 const defaults = defaultMembershipOptions
 
 suite('membership: options', ({ test }) => {
-  test('the defaults have no problems', () => {
+  test('the defaults have no errors', () => {
     expect.equal(membershipOptionProblems(defaults), [])
     expect.is(nackDelayMs(defaults), 400)
   })
 
-  test('[M15] options with which nacks would arrive after the end of the probe interval are refused', () => {
+  test('[M15] options with which nacks would arrive after the end of the probe interval are rejected', () => {
     expect.match(
       membershipOptionProblems({ ...defaults, probeIntervalMs: 990 }).join(),
       /probeIntervalMs must exceed 990/

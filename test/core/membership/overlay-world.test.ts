@@ -122,7 +122,7 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
     expect.equal(wrong, [])
   })
 
-  test('a joiner that knows one member is known to all within seconds, and its neighbours watch it', () => {
+  test('a joining node that knows one member is known to all within seconds, and its neighbours watch it', () => {
     const [joiner] = world.add(1)
     world.connect(joiner!, world.nodes[5]!)
     const knownMs = untilAllHold(world, joiner!, 'alive', 10_000)

@@ -8,7 +8,7 @@ import type { MembershipMessage } from '../../../protocols/membership/index.js'
 import { World } from './world.js'
 import type { Node } from './world.js'
 
-/** Nodes that have known each other for a long time. */
+/** Builds a cluster whose nodes already know each other. */
 export function acquainted(
   count: number,
   seed: string,

@@ -133,7 +133,7 @@ suite('membership: precedence', ({ test }) => {
     )
   })
 
-  test('[defect memberlist #359] a leap in the incarnation that no correct member makes is refused, any smaller one is accepted', () => {
+  test('[defect memberlist #359] a leap in the incarnation that no correct member makes is rejected, any smaller one is accepted', () => {
     expect.not(isLeap(record(2, `alive@1.${INCARNATION_LEAP_MAX}`), undefined))
     expect.ok(isLeap(record(2, `alive@1.${INCARNATION_LEAP_MAX + 1}`), undefined))
     expect.not(isLeap(record(2, `dead@1.${INCARNATION_LEAP_MAX + 5}`), record(2, 'alive@1.5')))

@@ -39,7 +39,7 @@ suite('membership: probing', ({ test }) => {
     }
   })
 
-  test('[M2] given 1000 joins in the middle of a pass, when the joiner gets its position, then that is uniformly distributed and its first probe comes within 2(N-1)-1 periods', () => {
+  test('[M2] given 1000 joins in the middle of a pass, when the joining node gets its position, then that is uniformly distributed and its first probe comes within 2(N-1)-1 periods', () => {
     const counts = Array.from({ length: 20 }, () => 0)
     for (let seed = 0; seed < 1000; seed++) {
       const random = new Prng(`joiner ${seed}`)
@@ -63,7 +63,7 @@ suite('membership: probing', ({ test }) => {
       for (let number = 2; number <= 11; number++) ring.insert(peerOf(number))
       ring.next()
       while (ring.next() !== ring.peers.at(-1)) {
-        /* to the end of a pass */
+        /* run to the end of a probe pass */
       }
       const probed: PeerId[] = []
       const before = random.between(1, 9)
@@ -103,7 +103,7 @@ suite('membership: probing', ({ test }) => {
     }
   })
 
-  test('[M4] [defect memberlist #350] given three nodes, when a direct probe fails, then the only possible helper is always asked', () => {
+  test('[M4] [defect memberlist #350] given three nodes, when a direct probe fails, then the only possible helper is always used', () => {
     for (let seed = 0; seed < 10_000; seed++) {
       const ring = new ProbeRing(new Prng(`helper ${seed}`))
       ring.insert(peerOf(2))
@@ -161,7 +161,7 @@ suite('membership: probing', ({ test }) => {
     expect.is(a.stateOf(b), 'alive@1.1')
   })
 
-  test('[M13] given a suspect, when a helper pings it for the suspecting member, then request and ping carry the suspicion and the answer carries the refutation', () => {
+  test('[M13] given a suspect, when a helper pings it for the suspecting member, then request and ping carry the suspicion and the ack carries the refutation', () => {
     const isDoubt = (update: MemberRecord): boolean =>
       update.peer === peerOf(2) && statementOf(update) === 'suspect@1.0'
     const prober = new Solo(1)
@@ -273,7 +273,7 @@ suite('membership: probing', ({ test }) => {
     solo.hear(2, record(2, 'alive@1.0'))
     solo.silentPeers.add(peerOf(2))
     while (!solo.run(solo.nowMs + 1).some(({ sends }) => sends.some(({ message }) => message.kind === 'ping'))) {
-      /* until it is probed */
+      /* wait until the member is probed */
     }
     solo.hear(2, record(2, 'alive@2.0'))
     solo.silentPeers.clear()

@@ -51,7 +51,7 @@ export const statementOf = (record: MemberRecord | undefined): string =>
   record === undefined ? 'unknown' : `${record.health}@${record.generation}.${record.incarnation}`
 
 /**
- * A single `Membership` state machine (the core), driven step by step. Every peer that it pings answers at once, except
+ * A single `Membership` state machine (the core), driven step by step. Every peer that it pings acks at once, except
  * `silentPeers`.
  */
 export class Solo {

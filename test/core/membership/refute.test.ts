@@ -40,7 +40,7 @@ suite('membership: refuting and restarting', ({ test }) => {
     for (const node of world.nodes) expect.is(node.stateOf(b), 'alive@10.0')
   })
 
-  test('an accusation below the current incarnation is answered without raising the incarnation', () => {
+  test('an accusation below the current incarnation is refuted without raising the incarnation', () => {
     const solo = new Solo(1)
     solo.hear(2, record(2, 'alive@1.0'))
     solo.hear(2, record(1, 'suspect@1.4'))

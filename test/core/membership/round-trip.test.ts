@@ -3,7 +3,7 @@ import { Solo, peerOf, probe, record } from './records.js'
 import { World } from './world.js'
 import type { Node } from './world.js'
 
-/** Lets the core ping its only other member, which answers after `delayMs`. */
+/** Lets the core ping its only other member, which acks after `delayMs`. */
 function answerAfter(solo: Solo, delayMs: number): void {
   for (;;) {
     const ping = solo
@@ -54,7 +54,7 @@ suite('membership: round-trip times and views', ({ test }) => {
     )
   })
 
-  test('an ack for a ping that was sent twice measures nothing, since it may answer either', () => {
+  test('an ack for a ping that was sent twice measures nothing, since it may belong to either', () => {
     const solo = pair()
     answerAfter(solo, 80)
     let ping: number | undefined

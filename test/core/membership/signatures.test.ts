@@ -115,7 +115,7 @@ suite('membership: signatures', ({ test }) => {
     expect.is(solo.core.unsignedCount, 0)
   })
 
-  test('given 200 members, when a joiner receives their records from many members, then it verifies each announcement once', () => {
+  test('given 200 members, when a joining node receives their records from many members, then it verifies each announcement once', () => {
     const signatures = counting(1)
     const solo = new Solo(1, { signatures })
     const records = Array.from({ length: 200 }, (_, position) =>

@@ -52,7 +52,7 @@ suite('membership: suspicion', ({ test }) => {
     expect.equal([[], [4], [4, 5], [4, 5, 6], [3, 4, 4]].map(deathMs), [30_000, 16_000, 7820, 2000, 16_000])
   })
 
-  test('[M5] given a lasting suspicion, when a confirmation moves the deadline into the past, then the member is declared dead at once, and only once', () => {
+  test('[M5] given an ongoing suspicion, when a confirmation moves the deadline into the past, then the member is declared dead at once, and only once', () => {
     const solo = new Solo(1, { options: { suspicionMultiplier: 3 } })
     for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0'))
     solo.hear(3, record(2, 'suspect@1.0'))

@@ -60,7 +60,7 @@ suite('membership: healing and forgetting', ({ test }) => {
     expect.ok(world.runUntil(() => world.isOneView, 40_000) < Infinity)
   })
 
-  test('[M20] [defect foca #15] given a node that is cut off until it sees all others as dead, when the cut ends, then it rejoins without a restart', () => {
+  test('[M20] [defect foca #15] given a node that is isolated until it sees all others as dead, when the cut ends, then it rejoins without a restart', () => {
     const world = new World({ seed: 'isolation' })
     const nodes = world.cluster(6)
     world.cut(new Set([nodes[0]!]))

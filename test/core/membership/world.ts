@@ -215,7 +215,7 @@ export class World {
     }
   }
 
-  /** Gives a node an input and carries out the effects. */
+  /** Gives a node an input and executes the effects. */
   act(node: Node, input: (core: Membership) => void): void {
     input(node.running)
     this.#settle(node)

@@ -36,7 +36,8 @@ suite('balance', ({ test }) => {
       for (let count = 2; count <= 16; count++) {
         const next = balance({ partitions: sets, members: numbers(count), replicaCount: 3 })
         demand(next, numbers(count), 3, `${partitions} partitions, ${count} members`)
-        // Up to three members, only the missing copies may be added. After that, only the new member's share may move.
+        // Up to three members, only the missing replicas may be added. After that, only the new member's share may
+        // move.
         const total = partitions * Math.min(3, count)
         const allowed = count <= 3 ? total - sets.reduce((sum, set) => sum + set.length, 0) : Math.floor(total / count)
         expect.ok(
@@ -59,7 +60,7 @@ suite('balance', ({ test }) => {
     }
   })
 
-  test('from any state and for any number of copies the result is balanced, and balancing it again changes nothing', () => {
+  test('from any state and for any number of replicas the result is balanced, and balancing it again changes nothing', () => {
     for (let seed = 0; seed < 2000; seed++) {
       const random = new Prng(`balance ${seed}`)
       const members = numbers(random.between(1, 9))
@@ -74,7 +75,7 @@ suite('balance', ({ test }) => {
     }
   })
 
-  test('while a member cannot take more copies, missing copies are placed elsewhere, and no copies move for balance', () => {
+  test('while a member cannot take more replicas, missing replicas are placed elsewhere, and no replicas move for balance', () => {
     const partitions = [
       [1, 2, 5],
       [1, 2, 3],
@@ -108,7 +109,7 @@ suite('balance', ({ test }) => {
 suite('the next moves', ({ test }) => {
   const input = { replicaCount: 2, movesMax: 2, perMemberMax: 1, busy: new Set<number>() }
 
-  test('partitions with missing copies go first, beginning with those that have the fewest living copies', () => {
+  test('partitions with missing replicas go first, beginning with those that have the fewest living replicas', () => {
     const partitions = [
       [1, 2],
       [9, 8],
@@ -136,7 +137,7 @@ suite('the next moves', ({ test }) => {
     )
   })
 
-  test('lead to a balanced placement if they are carried out one after another', () => {
+  test('lead to a balanced placement if they are executed one after another', () => {
     for (let seed = 0; seed < 300; seed++) {
       const random = new Prng(`moves ${seed}`)
       const members = numbers(random.between(1, 8))

@@ -8,14 +8,12 @@ import type { Case } from './placements.js'
 const FREE = { busy: new Set<number>(), movesMax: 1000, perMemberMax: 1000 }
 const numbersOf = (moves: ReadonlyArray<Move<number>>): number[] => moves.map(({ partition }) => partition)
 
-/**
- * A simulated cluster that carries out moves. Each call of `arrive` completes one of the moves that are in progress.
- */
+/** A simulated cluster that executes moves. Each call of `arrive` completes one of the moves that are in progress. */
 class Cluster {
   readonly #input: Case
   readonly #throttle: { readonly movesMax: number; readonly perMemberMax: number; readonly knowsArrivals: boolean }
   readonly partitions: Array<readonly number[]>
-  /** For each partition that is being moved, the members that are receiving a copy of it. */
+  /** For each partition that is being moved, the members that are receiving a replica of it. */
   readonly underWay = new Map<number, readonly number[]>()
   firstChanges = 0
   moved = 0
@@ -114,7 +112,7 @@ suite('moves', ({ test }) => {
     )
   })
 
-  test('begin with the fewest living copies, and then balance', () => {
+  test('begin with the fewest living replicas, and then balance', () => {
     const partitions = [[1, 2], [1, 2], [1, 2], [1, 9], [9, 8], [2]]
     const input = { partitions, members: [1, 2, 3], replicaCount: 2, ...FREE }
     const order = numbersOf(nextMoves(input))
@@ -146,7 +144,7 @@ suite('moves', ({ test }) => {
     expect.is(nextMoves({ ...input, busy: new Set([0, 1]) }).length, 0)
   })
 
-  test('wait for a member that is already receiving the maximum number of copies', () => {
+  test('wait for a member that is already receiving the maximum number of replicas', () => {
     const input = {
       partitions: [[1], [1], [1], [1], [1], [1]],
       members: [1, 2],
@@ -228,7 +226,7 @@ suite('moves', ({ test }) => {
   })
 })
 
-suite('a partition that lacks a copy which no receiver can take', ({ test }) => {
+suite('a partition that lacks a replica which no receiver can take', ({ test }) => {
   test('does not use up the limits that the repair of another partition needs', () => {
     const partitions = [
       [1, 2, 3, 4, 9],

@@ -34,7 +34,7 @@ function comeAndGo(partitionCount: number, step: (input: Case, to: Placement) =>
 }
 
 suite('an optimal balance', ({ test }) => {
-  test('gives every partition its copies, on different existing members', () => {
+  test('gives every partition its replicas, on different existing members', () => {
     fc.assert(
       fc.property(any, (input) => {
         const placement = balance(input)
@@ -49,7 +49,7 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('gives all members the same number of replicas and of first places, with a difference of at most one', () => {
+  test('gives all members the same number of replicas and of preferred masters, with a difference of at most one', () => {
     fc.assert(
       fc.property(any, (input) => {
         const placement = balance(input)
@@ -70,7 +70,7 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('changes the order of a set only in its first place, and adds new replicas at the end', () => {
+  test('changes the order of a set only in its first position, and adds new replicas at the end', () => {
     fc.assert(
       fc.property(any, (input) => {
         balance(input).forEach((to, partition) => {
@@ -102,7 +102,7 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('changes no more first places than the chosen sets require', () => {
+  test('changes no more preferred masters than the chosen sets require', () => {
     fc.assert(
       fc.property(any, (input) => {
         const sets = balance(input)
@@ -115,7 +115,7 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('agrees with a search of all placements: always in the number of moves, nearly always in changed first places', () => {
+  test('agrees with a search of all placements: always in the number of moves, nearly always in changed preferred masters', () => {
     let [seen, worse] = [0, 0]
     fc.assert(
       fc.property(anyCase({ partitionsMax: 4, membersMax: 4 }), (input) => {
@@ -158,7 +158,7 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('removes surplus copies, but never the first one', () => {
+  test('removes surplus replicas, but never the first one', () => {
     expect.equal(
       balance({
         partitions: [
@@ -173,7 +173,7 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('is not attempted while a member may receive no copies: only missing copies are replaced', () => {
+  test('is not attempted while a member may receive no replicas: only missing replicas are replaced', () => {
     fc.assert(
       fc.property(any, fc.nat(), (input, draw) => {
         const away = input.members[draw % input.members.length]
@@ -197,7 +197,7 @@ suite('an optimal balance', ({ test }) => {
     expect.equal(balance({ partitions: [], members: [1], replicaCount: 3 }), [])
   })
 
-  test('a call without members, without copies or with a repeated member is a bug in the caller', () => {
+  test('a call without members, without replicas or with a repeated member is a bug in the caller', () => {
     expect.throws(() => balance({ partitions: [[1]], members: [], replicaCount: 1 }), /there must be a member/)
     expect.throws(() => balance({ partitions: [[1]], members: [1], replicaCount: 0 }), /there must be a member/)
     expect.throws(() => balance({ partitions: [[1]], members: [1, 1], replicaCount: 1 }), /members must be different/)

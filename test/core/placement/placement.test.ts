@@ -143,7 +143,7 @@ suite('partitions', ({ test }) => {
     )
   })
 
-  test('refuse a number that is no power of two, and a partition beyond it', () => {
+  test('reject a number that is no power of two, and a partition beyond it', () => {
     expect.throws(() => partitionOf(toBucket(0), 3), /power of two/)
     expect.throws(() => bucketRange(toPartitionId(0), 2048), /power of two/)
     expect.throws(() => bucketRange(toPartitionId(4), 4), /there is no partition 4 of 4/)

@@ -95,7 +95,7 @@ suite('the voters of a group', ({ test }) => {
     })
   }
 
-  test('if members are lost for good one after another, the others have a quorum, and one more can be lost while three are running', () => {
+  test('if members are permanently lost one after another, the others have a quorum, and one more can be lost while three are running', () => {
     const members = [1, 2, 3, 4, 5, 6, 7]
     let seated = voters({ seated: [1], members })
     const missed: number[] = []

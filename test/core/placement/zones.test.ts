@@ -35,7 +35,7 @@ const zonedCase = (limits: Parameters<typeof anyCase>[0]): fc.Arbitrary<Case> =>
       preferredZone
     }))
 
-/** For a given sum, it is least if the numbers are as equal as possible. */
+/** The sum of squares. For a given total, it is lowest when the counts are as equal as possible. */
 const squares = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count * count, 0)
 
 function unevenness({ zoneOf }: Case, set: readonly number[]): number {
@@ -198,7 +198,7 @@ suite('the voters of the map in zones', ({ test }) => {
     expect.equal(voters('aaabbbccc', [1, 2, 3, 4, 5]), [1, 2, 4, 5, 7])
   })
 
-  test('do not lose a vote for that while one is away', () => {
+  test('do not lose a vote to zone spreading while a voter is absent', () => {
     expect.equal(voters('aaabbbccc', [1, 2, 3, 4, 5], { isPresent: (member) => member !== 4 }), [1, 2, 3, 5, 4])
   })
 

@@ -3,10 +3,10 @@ import { sized } from '../../../src/core/programs/storage/byte-strings.js'
 import { expect, suite } from '../../harness.js'
 import { Records } from './records.js'
 
-/** Long elements make deep trees of few elements. */
+/** Elements are long, so that few of them make a deep tree. */
 const element = (number: number): string => String(number).padStart(100, '0')
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
-/** In a command, `#7` is the seventh element. */
+/** Splits a command into its arguments. `#7` stands for element 7. */
 const wordsOf = (command: string): string[] =>
   command.split(' ').map((word) => (word.startsWith('#') ? element(Number(word.slice(1))) : word))
 
@@ -27,7 +27,7 @@ function filled(count: number): Records {
   return records
 }
 
-/** Redis needs O(1) or O(log n) for these. They run in this order. */
+/** Commands that take O(1) or O(log n) in Redis. They run in this order. */
 const CHEAP = `
   HGET h #7; HMGET h #7 #8; HEXISTS h no; HSTRLEN h #7; HLEN h; HSET h new 1; HSETNX h #7 2; HINCRBY h #7 1;
   HINCRBYFLOAT h #8 0.5; HDEL h #9; HRANDFIELD h 2; HRANDFIELD h -2; HSCAN h 2000000000;
@@ -44,7 +44,7 @@ const CHEAP = `
   XLEN x; XRANGE x 150 + COUNT 2; XREVRANGE x + - COUNT 2; XREAD COUNT 2 STREAMS x 150; XINFO STREAM x; XDEL x 150;
   XADD x * f v; XTRIM x MINID 5; XSETID x 9999999999999`
 
-/** These read and write no more than the keys' own records, and one for the garbage of each tree. */
+/** Commands that access only their keys' own records, plus one garbage record for each tree. */
 const CONSTANT = `
   TYPE z; EXISTS h l s z x; EXPIRE z 100; TTL z; PERSIST z; RENAME z y; RENAMENX y z; RENAME h z; SET l 1; DEL z; UNLINK x;
   SINTERSTORE s few`
@@ -61,7 +61,7 @@ function costs(records: Records, commands: readonly string[]): number[] {
 
 suite('the cost of commands', ({ test }) => {
   test('grows only with the height of the trees, and for whole keys not at all', () => {
-    // Their trees have about 20 and 600 leaves.
+    // The trees of the two data sets have about 20 and 600 leaves.
     const [small, large] = [filled(300), filled(8000)]
     for (const [text, isWithin] of [
       [CHEAP, (before: number, after: number) => after <= 2 * before + 8],
@@ -100,7 +100,7 @@ suite('the cost of commands', ({ test }) => {
       ['LPOP l 5', 'smaller count'],
       ['SORT l ALPHA STORE few', 'sorted set'],
       ['LCS a a', 'shorter values'],
-      // These use the same bytes again and again.
+      // The following commands read the same bytes repeatedly.
       [`MGET${' a'.repeat(1000)}`, 'fewer elements'],
       [`SDIFF s${' few'.repeat(1000)}`, 'SSCAN'],
       ['SRANDMEMBER s -1000', 'fewer elements'],

@@ -2,7 +2,10 @@ import { DecodeError } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { Records } from './records.js'
 
-/** `lost` is a hole without a head: it looks like an empty string, whatever it was. */
+/**
+ * Records in which the key `lost` has lost both its value and its header, so it looks like an empty string whatever its
+ * type was.
+ */
 function withHole(): Records {
   const records = new Records()
   records.ask(['rpush', 'names', 'lost'])

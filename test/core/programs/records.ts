@@ -49,7 +49,7 @@ export class Records implements Source {
     return reply
   }
 
-  /** @returns the work that it took */
+  /** Runs a program and applies its effects. @returns the units of work that the program used */
   run(program: (keys: Keyspace) => void): number {
     const keys = new Keyspace(
       this,

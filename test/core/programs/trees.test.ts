@@ -31,7 +31,7 @@ suite('the trees of collections', ({ test }) => {
     records.expectNoLeak()
   })
 
-  test('keep a sorted set in order, with members that differ only far behind', () => {
+  test('keep a sorted set in order, with members that differ only after a long prefix', () => {
     const [random, records, model] = [new Prng('scores'), new Records(), new Map<string, number>()]
     const member = (): string => String(random.below(600)).padStart([0, 121, 700][random.below(3)] as number)
     for (let round = 0; round < 150; round++)
@@ -118,7 +118,7 @@ suite('the trees of collections', ({ test }) => {
     records.expectNoLeak()
   })
 
-  test('are collected although some of the garbage is missing, whose records are logged whole', () => {
+  test('are collected although some of the garbage is missing, whose records are logged in full', () => {
     const records = new Records()
     const items = itemsOf(new Array<string>(200).fill('x'.repeat(100)))
     for (let count = 0; count < 2; count++) {

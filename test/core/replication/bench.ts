@@ -234,10 +234,7 @@ export class Bench {
     this.take()
   }
 
-  /**
-   * Collects the group's effects (messages to send, records to store and so on), as a node does after each pass of its
-   * main loop.
-   */
+  /** Collects the group's effects (messages to send, records to store and so on), as a node does after each turn. */
   take(): GroupEffects {
     const effects = this.group.takeEffects()
     this.sent.push(...effects.sendNow)
@@ -340,7 +337,7 @@ export class Bench {
     return this
   }
 
-  /** Wins an election; afterwards members 2 and 3 have acknowledged the whole log. */
+  /** Wins an election; afterwards members 2 and 3 have acknowledged the entire log. */
   leadReady(): this {
     this.lead()
     const { term, lastIndex } = this.group

@@ -248,7 +248,7 @@ class Chaos {
         // final checks.
         if (node.group !== undefined && node.group.lastIndex - node.group.commitIndex < 60) this.cluster.write(node)
       }
-      // Reads go to every node that believes it is the leader, to check that a deposed leader does not answer.
+      // Reads go to every node that believes it is the leader, to check that a deposed leader does not serve them.
       if (this.#random.chance(1, 4)) {
         for (const each of this.cluster.nodes)
           if (each.group?.role === 'leader' && each.reads.size < 100) this.cluster.read(each)
@@ -344,7 +344,7 @@ class Chaos {
   }
 
   /**
-   * Liveness: a node that was removed from the group but still has a log learns of its removal by asking the other
+   * Liveness: a node that was removed from the group but still has a log learns of its removal by querying the other
    * nodes.
    */
   #demandRemovalNotice(untilMs: number): void {
@@ -424,7 +424,7 @@ class Chaos {
   }
 
   /**
-   * Liveness: all members get all entries and then answer reads. Catching up fails only if ten election timeouts pass
+   * Liveness: all members get all entries and then serve reads. Catching up fails only if ten election timeouts pass
    * without any progress.
    */
   #demandProgress(): void {

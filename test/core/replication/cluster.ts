@@ -225,7 +225,7 @@ export class Cluster implements SnapshotCluster {
     )
   }
 
-  /** Proposes a write and returns its number, or undefined if the node refuses. */
+  /** Proposes a write and returns its number, or undefined if the node rejects. */
   write(node: Node): number | undefined {
     const id = this.#nextId++
     const proposal = node.group?.propose('commands', payloadOf(id), id % 8 !== 0)
@@ -301,10 +301,7 @@ export class Cluster implements SnapshotCluster {
     this.carryOut(node)
   }
 
-  /**
-   * Runs a turn (one pass of the node's main loop) after an input: at once, or after a delay in which more inputs are
-   * collected.
-   */
+  /** Runs a turn after an input: at once, or after a delay in which more inputs are collected. */
   carryOut(node: Node): void {
     const { turnMsMax } = this.options
     if (turnMsMax === undefined || turnMsMax === 0) {
@@ -319,7 +316,7 @@ export class Cluster implements SnapshotCluster {
   }
 
   /**
-   * One turn: carries out the group's effects (the disk writes, messages and other actions that it requests) until none
+   * One turn: executes the group's effects (the disk writes, messages and other actions that it requests) until none
    * are left.
    */
   turn(node: Node): void {

@@ -136,7 +136,7 @@ suite('changes of the configuration', ({ test }) => {
     expect.is(change(bench, 'promote', 4), 'accepted')
   })
 
-  test('a leader that removes itself does not count itself, leads until the removal is committed, and hands over', () => {
+  test('a leader that removes itself does not count itself, leads until the removal is committed, and transfers leadership', () => {
     const bench = new Bench().leadReady()
     expect.is(change(bench, 'remove', 1), 'accepted')
     const { term, lastIndex } = bench.flush().group
@@ -316,7 +316,7 @@ suite('changes of the configuration', ({ test }) => {
     )
   })
 
-  test('a learner that lost its log is sent everything again, although late answers from before the loss confirm entries that it now lacks', () => {
+  test('a learner that lost its log is sent everything again, although late replies from before the loss confirm entries that it now lacks', () => {
     const bench = withLearner()
     const { term, lastIndex } = bench.group
     bench.pass(100)
@@ -338,7 +338,7 @@ suite('changes of the configuration', ({ test }) => {
     expect.is(matchOf(bench, 2), lastIndex, 'a voter is not expected to lose its log')
   })
 
-  test('voters that have lost their logs are sent everything again, unless a voter that does not answer may know a newer term', () => {
+  test('voters that have lost their logs are sent everything again, unless a voter that does not reply may know a newer term', () => {
     const bench = new Bench({ voters: 5 }).leadReady()
     const { term, lastIndex } = bench.group
     const answers = (members: readonly number[], index: number): void => {
@@ -382,7 +382,7 @@ suite('changes of the configuration', ({ test }) => {
     )
   })
 
-  test('a snapshot whose configuration is newer than its own position is refused', () => {
+  test('a snapshot whose configuration is newer than its own position is rejected', () => {
     const bench = new Bench()
     expect.not(
       bench.group.offerSnapshot(

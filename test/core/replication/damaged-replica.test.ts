@@ -29,7 +29,7 @@ const removalNotice = (index: number): ReplicationMessage => ({
 })
 
 suite('a replica with a damaged log', ({ test }) => {
-  test('reports this to leaders, and answers no other messages', () => {
+  test('reports this to leaders, and replies to no other messages', () => {
     const damaged = new DamagedReplica(partition, { term: toTerm(4), vote: toMemberId(2) })
     expect.equal(damaged.step(leader, append(5, 100)), { kind: 'lost', partition, term: 5 })
     expect.equal(

@@ -87,7 +87,7 @@ suite('durability', ({ test }) => {
     expect.is(bench.persists[1]?.hardState, undefined)
   })
 
-  test('a heartbeat is answered at once during a flush, however slow the disk is', () => {
+  test('a heartbeat is acknowledged at once during a flush, however slow the disk is', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1], log: [1, 1] }))
     bench.sent = []

@@ -27,7 +27,7 @@ suite('elections', ({ test }) => {
     expect.ok(waits.size > 40, 'the timeouts are random')
   })
 
-  test('a learner forgets a leader that has become silent, and refuses reads instead of sending them to it', () => {
+  test('a learner forgets a leader that has become silent, and rejects reads instead of sending them to it', () => {
     const bench = new Bench({
       self: 4,
       boot: { configuration: { index: toLogIndex(0), voters: [1, 2, 3].map(member), learners: [member(4)] } }
@@ -102,7 +102,7 @@ suite('elections', ({ test }) => {
     expect.is(bench.group.role, 'leader')
   })
 
-  test('a candidate that a majority refuses becomes a follower and waits', () => {
+  test('a candidate that a majority rejects becomes a follower and waits', () => {
     const bench = new Bench()
     bench.pass(2000)
     bench.step(2, voteReply(1, true, true)).flush()
@@ -189,7 +189,7 @@ suite('elections', ({ test }) => {
     )
   })
 
-  test("a granted pre-vote names the requested term and changes nothing; a refused one names the voter's own term", () => {
+  test("a granted pre-vote names the requested term and changes nothing; a rejected one names the voter's own term", () => {
     const bench = new Bench({ boot: { log: [2], term: 4 } })
     bench.step(2, voteRequest(5, [1, 2], { preVote: true }))
     expect.is(bench.group.term, 4)
@@ -205,7 +205,7 @@ suite('elections', ({ test }) => {
     )
   })
 
-  test("granting a vote delays the voter's own campaign, refusing one does not", () => {
+  test("granting a vote delays the voter's own campaign, rejecting one does not", () => {
     const bench = new Bench({ boot: { log: [2] } })
     const beforeMs = bench.group.nextDeadlineMs
     bench.nowMs = beforeMs - 1
@@ -231,7 +231,7 @@ suite('elections', ({ test }) => {
     )
   })
 
-  test('a leader with answers from a quorum ignores elections', () => {
+  test('a leader with replies from a quorum ignores elections', () => {
     const bench = new Bench().leadReady()
     bench.step(3, voteRequest(9, [9, 9]))
     expect.is(bench.group.role, 'leader')
@@ -272,7 +272,7 @@ suite('elections', ({ test }) => {
     expect.ok(bench.group.nextDeadlineMs <= 150)
   })
 
-  test('a candidate that meets another one in its term soon starts again with a pre-vote, instead of after a whole timeout', () => {
+  test('a candidate that meets another one in its term soon starts again with a pre-vote, instead of after a full timeout', () => {
     const bench = new Bench()
     bench.pass(bench.group.nextDeadlineMs)
     bench.step(2, voteReply(1, true, true)).flush()
@@ -336,7 +336,7 @@ suite('elections', ({ test }) => {
     expect.is(bench.anomalies.length, 1)
   })
 
-  test('vote requests are repeated to voters that have not answered, after longer and longer pauses', () => {
+  test('vote requests are repeated to voters that have not replied, after longer and longer pauses', () => {
     const bench = new Bench({ voters: 3, tuning: { electionTimeoutMsMin: 5000, electionTimeoutMsMax: 5000 } })
     bench.pass(bench.group.nextDeadlineMs)
     bench.step(2, voteReply(0, false, true))
@@ -407,7 +407,7 @@ suite('elections', ({ test }) => {
     }
   })
 
-  test('a candidate without answers only repeats its pre-vote, and does not raise its term', () => {
+  test('a candidate without replies only repeats its pre-vote, and does not raise its term', () => {
     const bench = new Bench()
     bench.pass(20_000)
     expect.is(bench.group.term, 0)

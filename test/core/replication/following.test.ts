@@ -25,7 +25,7 @@ suite('following', ({ test }) => {
     )
   })
 
-  test('a new round is answered at once with the durable part of the log, and the rest is acknowledged after the flush', () => {
+  test('a new round is acknowledged at once with the durable part of the log, and the rest is acknowledged after the flush', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()
     bench.sent = []
@@ -43,7 +43,7 @@ suite('following', ({ test }) => {
     expect.is(Math.max(...bench.takeSent('append-reply').map(({ index }) => index)), 3)
   })
 
-  test('a round of a new term is not answered before the term is durable', () => {
+  test('a round of a new term is not acknowledged before the term is durable', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 4, prev: [1, 1], round: 1 }))
     expect.is(bench.sent.length, 0)
@@ -54,7 +54,7 @@ suite('following', ({ test }) => {
     )
   })
 
-  test('committed entries are handed out as slowly as the caller asks, except those that it needs at once', () => {
+  test('committed entries are handed out as slowly as the caller requests, except those that it needs at once', () => {
     const { group } = new Bench({ boot: { log: [1, 1, 1, 1, 1, 1] } })
     const take = (countMax?: number): number[] => group.takeEffects(countMax).committed.map(({ index }) => index)
     group.step(member(2), append({ term: 1, prev: [6, 1], commit: 6, round: 1 }), 0)
@@ -73,7 +73,7 @@ suite('following', ({ test }) => {
     expect.equal(unfit, [false, true, true, true, false])
   })
 
-  test('appends of one turn are answered together', () => {
+  test('appends of one turn are acknowledged together', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()
     bench.sent = []
@@ -87,7 +87,7 @@ suite('following', ({ test }) => {
     )
   })
 
-  test('a repeated append and a heartbeat are answered, but an append that only raises the commit index is not', () => {
+  test('a repeated append and a heartbeat get a reply, but an append that only raises the commit index does not', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1], log: [1], round: 1 })).flush()
     bench.sent = []
@@ -106,7 +106,7 @@ suite('following', ({ test }) => {
     )
   })
 
-  test('an append after a missing entry is refused, with the last position that is worth trying', () => {
+  test('an append after a missing entry is rejected, with the last position that is worth trying', () => {
     const table: Array<[log: number[], prev: readonly [number, number], hint: [number, number]]> = [
       [
         [1, 1, 1],
@@ -142,7 +142,7 @@ suite('following', ({ test }) => {
     }
   })
 
-  test('an append with the same position but another term is refused', () => {
+  test('an append with the same position but another term is rejected', () => {
     const bench = new Bench({ boot: { log: [1, 2] } })
     bench.step(2, append({ term: 3, prev: [2, 1], log: [3] })).flush()
     expect.equal(
@@ -266,7 +266,7 @@ suite('following', ({ test }) => {
     expect.is(bench.anomalies.length, 1)
   })
 
-  test('a probe below the commit index is answered with the commit index', () => {
+  test('a probe below the commit index is acknowledged with the commit index', () => {
     const bench = new Bench({ boot: { log: [1, 1, 1, 1], commit: 3 } })
     bench.step(2, append({ term: 2, prev: [1, 1] })).flush()
     expect.equal(

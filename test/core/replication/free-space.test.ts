@@ -27,7 +27,7 @@ suite('free space on the disks of a group', ({ test }) => {
     expect.is(bench.group.hasFreeSpace, false, 'a leader needs space itself')
   })
 
-  test('an answer that a later one has overtaken does not bring the lack of space back', () => {
+  test('an outdated reply does not mark the follower as short of space again', () => {
     const bench = new Bench().leadReady()
     bench.pass(100)
     bench.group.read(1, bench.nowMs)
@@ -139,14 +139,14 @@ suite('free space on the disks of a group', ({ test }) => {
     )
   })
 
-  test('a leader without space hands over if the others have some, and stays if not', () => {
+  test('a leader without space transfers leadership if the others have some, and stays if not', () => {
     for (const freeSpace of ['ample', 'short'] as const) {
       const bench = new Bench().leadReady()
       say(bench, 2, 'ample')
       say(bench, 3, freeSpace)
       bench.sent = []
       for (let times = 0; times < 2; times++) {
-        // the first setFreeSpace notes the last log index; the second hands over if the others have it
+        // the first setFreeSpace notes the last log index; the second transfers leadership if the others have it
         bench.group.setFreeSpace('short', bench.nowMs)
         bench.take()
         bench.pass(100)

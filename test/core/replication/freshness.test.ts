@@ -2,7 +2,7 @@ import { expect, suite } from '../../harness.js'
 import { accepted, append, Bench } from './bench.js'
 
 /**
- * A follower whose log has one entry, and whose leader is member 2. At 100 ms, the follower answered the leader's
+ * A follower whose log has one entry, and whose leader is member 2. At 100 ms, the follower acknowledged the leader's
  * append of round 1.
  */
 function follower(): Bench {
@@ -12,7 +12,7 @@ function follower(): Bench {
 }
 
 suite('the time as of which a replica has all writes', ({ test }) => {
-  test('is unknown to a follower until its leader has received an answer', () => {
+  test('is unknown to a follower until its leader has received a reply', () => {
     const bench = follower()
     expect.is(bench.group.asOfMs, -Infinity)
     bench.nowMs = 200
@@ -39,7 +39,7 @@ suite('the time as of which a replica has all writes', ({ test }) => {
     expect.is(bench.group.asOfMs, 100)
   })
 
-  test('does not advance if a round from before a campaign is answered again', () => {
+  test('does not advance if a round from before a campaign is acknowledged again', () => {
     const bench = follower()
     bench.pass(2000) // long enough to request votes
     expect.ok(bench.peekSent('vote-request', 2).length > 0)
@@ -50,7 +50,7 @@ suite('the time as of which a replica has all writes', ({ test }) => {
     expect.ok(bench.group.asOfMs <= 100, `as of ${bench.group.asOfMs} at ${nowMs}`)
   })
 
-  test('is unknown after a restart if only rounds of the earlier process were answered', () => {
+  test('is unknown after a restart if only rounds of the earlier process were acknowledged', () => {
     const bench = new Bench({ boot: { term: 1, log: [1], commit: 1 } })
     bench.nowMs = 5000
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 7, heard: 7 })).flush()

@@ -1,7 +1,7 @@
 import { expect, suite } from '../../harness.js'
 import { accepted, append, Bench, member, timeoutNow } from './bench.js'
 
-/** Lets the given followers answer every heartbeat for `durationMs`. */
+/** Lets the given followers acknowledge every heartbeat for `durationMs`. */
 function keep(bench: Bench, durationMs: number, followers: readonly number[] = [2, 3], unfit = false): void {
   const untilMs = bench.nowMs + durationMs
   while (bench.nowMs < untilMs && bench.group.role === 'leader') {
@@ -15,8 +15,8 @@ function keep(bench: Bench, durationMs: number, followers: readonly number[] = [
   }
 }
 
-suite('handing over leadership', ({ test }) => {
-  test('a target that has everything is told to campaign at once, and proposals are refused meanwhile', () => {
+suite('leadership transfer', ({ test }) => {
+  test('a target that has everything is told to campaign at once, and proposals are rejected meanwhile', () => {
     const bench = new Bench().leadReady()
     expect.is(bench.group.transferLeadership(member(2), bench.nowMs), true)
     bench.take()
@@ -34,7 +34,7 @@ suite('handing over leadership', ({ test }) => {
     expect.is(bench.takeSent('timeout-now', 2).length, 1)
   })
 
-  test('the message is repeated with the heartbeats, and the handover is given up after the minimum election timeout', () => {
+  test('the message is repeated with the heartbeats, and the leadership transfer is aborted after the minimum election timeout', () => {
     const bench = new Bench().leadReady()
     bench.group.transferLeadership(member(2), bench.nowMs)
     bench.take()
@@ -46,7 +46,7 @@ suite('handing over leadership', ({ test }) => {
     expect.is(bench.group.propose('commands', new Uint8Array(1)).kind, 'accepted')
   })
 
-  test('a requested handover that failed is not tried again at once, unless this node is stopping', () => {
+  test('a requested leadership transfer that failed is not tried again at once, unless this node is stopping', () => {
     const bench = new Bench().leadReady()
     bench.group.transferLeadership(member(2), bench.nowMs)
     keep(bench, 1100)
@@ -58,7 +58,7 @@ suite('handing over leadership', ({ test }) => {
     expect.is(bench.group.transferLeadership(undefined, bench.nowMs), true)
   })
 
-  test('a stopping leader chooses, of the followers that answer, the one with the most entries', () => {
+  test('a stopping leader chooses, of the followers that reply, the one with the most entries', () => {
     const bench = new Bench({ voters: 5 }).lead()
     bench.step(2, accepted(1, 1)).step(3, accepted(1, 1)).step(4, accepted(1, 1))
     bench.propose()
@@ -68,7 +68,7 @@ suite('handing over leadership', ({ test }) => {
     expect.is(bench.takeSent('timeout-now', 3).length, 1)
   })
 
-  test('without a follower that answers there is no handover', () => {
+  test('without a follower that replies there is no leadership transfer', () => {
     const bench = new Bench().leadReady()
     bench.pass(500)
     expect.is(bench.group.transferLeadership(undefined, bench.nowMs), false)
@@ -166,7 +166,7 @@ suite('handing over leadership', ({ test }) => {
     return bench
   }
 
-  test('a leader whose node is unfit hands over without waiting for its own disk', () => {
+  test('a leader whose node is unfit transfers leadership without waiting for its own disk', () => {
     const bench = new Bench().leadReady()
     keep(bench, 100)
     failing(bench)

@@ -30,7 +30,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.unflushedCount, 1)
   })
 
-  test("an entry of an earlier term is not committed by counting copies, only together with one of the leader's own term (figure 8)", () => {
+  test("an entry of an earlier term is not committed by counting replicas, only together with one of the leader's own term (figure 8)", () => {
     const bench = new Bench({ boot: { log: [1, 2], term: 3 } }).lead()
     bench.step(2, accepted(4, 2)).step(3, accepted(4, 2))
     expect.is(bench.group.commitIndex, 0)
@@ -42,7 +42,7 @@ suite('leading', ({ test }) => {
     )
   })
 
-  test('a follower that has not answered a new leader counts as silent', () => {
+  test('a follower that has not replied to a new leader counts as silent', () => {
     const bench = new Bench({ voters: 5 }).lead()
     bench.step(2, accepted(1, 1))
     expect.equal(
@@ -61,7 +61,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.group.commitIndex, 1)
   })
 
-  test('answers of an older term do not count', () => {
+  test('replies of an older term do not count', () => {
     const bench = new Bench({ boot: { log: [1, 1, 1], term: 5 } }).lead()
     bench
       .step(2, accepted(5, 4))
@@ -98,7 +98,7 @@ suite('leading', ({ test }) => {
     expect.equal(sentTo(bench, 2), [[1, 5]])
   })
 
-  test('appends are sent without waiting for answers, up to the window, and continue when they are acknowledged', () => {
+  test('appends are sent without waiting for replies, up to the window, and continue when they are acknowledged', () => {
     const bench = new Bench({ tuning: { inflightAppendsMax: 2, appendEntriesMax: 3 } }).leadReady()
     for (let count = 0; count < 10; count++) bench.group.propose('commands', new Uint8Array(8))
     bench.take()
@@ -136,7 +136,7 @@ suite('leading', ({ test }) => {
     expect.equal(sentTo(bench, 2), [[11, 1]])
   })
 
-  test("repeated and late refusals do not lower a follower's position", () => {
+  test("repeated and late rejections do not lower a follower's position", () => {
     const bench = new Bench({ boot: { log: [1, 1, 1, 1], term: 2 } }).lead()
     bench.step(2, refused(3, 2, 1))
     bench.sent = []
@@ -180,10 +180,11 @@ suite('leading', ({ test }) => {
     )
   })
 
-  test('more appends are in flight if the following heartbeat is answered quickly, and fewer if it is delayed', () => {
+  test('more appends are in flight if the following heartbeat is acknowledged quickly, and fewer if it is delayed', () => {
     const bench = new Bench().leadReady()
     /**
-     * Proposes more than the flow-control window allows. All appends are answered `replyMs` after the next heartbeat.
+     * Proposes more than the flow-control window allows. All appends are acknowledged `replyMs` after the next
+     * heartbeat.
      * @returns how many appends were sent before that heartbeat
      */
     const offer = (replyMs: number): number => {
@@ -203,7 +204,7 @@ suite('leading', ({ test }) => {
     expect.is(slow[5], 2)
   })
 
-  test('a probe carries no large entry, since it may be refused', () => {
+  test('a probe carries no large entry, since it may be rejected', () => {
     const bench = new Bench().leadReady()
     bench.propose(900_000)
     bench.sent = []
@@ -261,7 +262,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.group.nextDeadlineMs % 100, 0)
   })
 
-  test('a leader without answers from a quorum steps down within an election timeout and a heartbeat interval', () => {
+  test('a leader without replies from a quorum steps down within an election timeout and a heartbeat interval', () => {
     const bench = new Bench().leadReady()
     bench.pass(900)
     expect.is(bench.group.role, 'leader')
@@ -271,7 +272,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.steppedDown, 1)
   })
 
-  test('answers to old rounds do not keep a leader in office', () => {
+  test('replies to old rounds do not satisfy check-quorum', () => {
     const bench = new Bench().leadReady()
     for (let beat = 0; beat < 13 && bench.group.role === 'leader'; beat++) {
       bench.pass(100)
@@ -280,7 +281,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.group.role, 'follower')
   })
 
-  test('answers to new rounds keep a leader in office, one follower of two is enough', () => {
+  test('replies to new rounds satisfy check-quorum, and one follower of two is enough', () => {
     const bench = new Bench().leadReady()
     for (let beat = 0; beat < 50; beat++) {
       bench.pass(100)
@@ -289,7 +290,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.group.role, 'leader')
   })
 
-  test('a quorum that answers slowly keeps its leader', () => {
+  test('a quorum that replies slowly keeps its leader', () => {
     const bench = new Bench().leadReady()
     const rounds: number[] = []
     for (let beat = 0; beat < 100; beat++) {
@@ -305,7 +306,7 @@ suite('leading', ({ test }) => {
   test('time during which the node was stalled does not count against a leader', () => {
     const bench = new Bench().leadReady()
     /**
-     * Stalls the leader for almost an election timeout. It can hear no answers in that time, so it must not blame the
+     * Stalls the leader for almost an election timeout. It can hear no replies in that time, so it must not blame the
      * followers.
      */
     const stall = (): void => {
@@ -322,7 +323,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.steppedDown, 1)
   })
 
-  test('a leader whose node was stalled for longer than an election timeout steps down at once, and so does one without answers afterwards', () => {
+  test('a leader whose node was stalled for longer than an election timeout steps down at once, and so does one without replies afterwards', () => {
     const paused = new Bench().leadReady()
     paused.nowMs += 1200
     paused.group.tick(paused.nowMs)
@@ -344,7 +345,7 @@ suite('leading', ({ test }) => {
     )
   })
 
-  test('proposals are refused if too many bytes are uncommitted, or if the replica is not the leader', () => {
+  test('proposals are rejected if too many bytes are uncommitted, or if the replica is not the leader', () => {
     const bench = new Bench({ tuning: { uncommittedBytesMax: 1000 } })
     expect.equal(bench.group.propose('commands', new Uint8Array(1)), { kind: 'refused', reason: 'not_leader' })
     bench.leadReady()
@@ -414,7 +415,7 @@ suite('leading', ({ test }) => {
     expect.equal(bench.snapshotsWanted, [2, 2])
   })
 
-  test('a follower without a state is sent a snapshot although the leader has the whole log, and its log still counts', () => {
+  test('a follower without a state is sent a snapshot although the leader has the entire log, and its log still counts', () => {
     const bench = new Bench().lead()
     bench.step(2, accepted(1, 1, 1, true))
     expect.is(bench.group.commitIndex, 1)

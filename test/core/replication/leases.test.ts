@@ -10,7 +10,7 @@ const LEASES = { clockDriftPercentMax: 20 }
 const PROMISE_MS = 300
 const LEASE_MS = 240
 
-/** The followers answer the leader's latest heartbeat round with a promise. */
+/** The followers reply to the leader's latest heartbeat round with a promise. */
 function promise(bench: Bench, followers: readonly number[], promiseMs = PROMISE_MS): void {
   const round = Math.max(...bench.peekSent('append').map((message) => message.round))
   for (const follower of followers)
@@ -19,7 +19,7 @@ function promise(bench: Bench, followers: readonly number[], promiseMs = PROMISE
 
 /**
  * A leader that has committed an entry of its own term and has just begun a heartbeat round, which no follower has
- * answered yet.
+ * acknowledged yet.
  */
 function beatingLeader(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: LEASES, ...options }).leadReady()
@@ -36,7 +36,7 @@ function follower(options: BenchOptions = {}): Bench {
 }
 
 suite("a leader's lease", ({ test }) => {
-  test('lets it answer reads at once, also those of followers, while a quorum promises to elect no other leader', () => {
+  test('lets it serve reads at once, also those of followers, while a quorum promises to elect no other leader', () => {
     const bench = beatingLeader()
     promise(bench, [2])
     bench.sent = []
@@ -49,7 +49,7 @@ suite("a leader's lease", ({ test }) => {
     expect.is(bench.peekSent('append').length, 0)
   })
 
-  test('counts from the beginning of the answered round, and is shorter than the promises', () => {
+  test('counts from the beginning of the acknowledged round, and is shorter than the promises', () => {
     const bench = beatingLeader()
     bench.nowMs += 90
     promise(bench, [2])
@@ -90,7 +90,7 @@ suite("a leader's lease", ({ test }) => {
     expect.equal(bench.ready, [1])
   })
 
-  test('is over for good once the leader has told another member to campaign', () => {
+  test('ends permanently once the leader has told another member to campaign', () => {
     const bench = beatingLeader()
     promise(bench, [2, 3])
     bench.group.transferLeadership(member(2), bench.nowMs)
@@ -112,7 +112,7 @@ suite("a leader's lease", ({ test }) => {
 })
 
 suite("a follower's promise", ({ test }) => {
-  test('is part of its answers if a limit on clock drift is set', () => {
+  test('is part of its replies if a limit on clock drift is set', () => {
     expect.equal(
       follower()
         .takeSent('append-reply')

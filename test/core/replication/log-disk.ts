@@ -101,8 +101,8 @@ class Batch {
 /**
  * A disk that separates pending from durable writes. Batches become durable in order, one flush at a time. A crash
  * loses the batches that were not flushed; the one in flight may or may not survive. With group commit, everything
- * collected during a flush is the next batch. Without it, each turn (one pass of the node's main loop) is a batch of
- * its own, so that many batches can be pending.
+ * collected during a flush is the next batch. Without it, each turn is a batch of its own, so that many batches can be
+ * pending.
  *
  * Unlike the simulator's `VirtualDisk`, which stores keys and bytes for a whole node, this disk stores the log entries
  * and hard state of one replica.

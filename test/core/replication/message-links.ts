@@ -1,7 +1,7 @@
 import type { MemberId, Prng } from '../../../src/base/index.js'
 import { Timeline } from '../../../sim/kernel/event-queue.js'
 
-/** Virtual time in milliseconds. */
+/** The queue of scheduled events, in virtual milliseconds. */
 export class Agenda extends Timeline {
   get nowMs(): number {
     return this.now

@@ -87,7 +87,7 @@ suite('node heartbeats', ({ test }) => {
     expect.equal(beat(leader, 600).woken, [])
   })
 
-  test('list a group that was woken before the first answer to any offer came', () => {
+  test('list a group that was woken before the first reply to any offer came', () => {
     const [leader, follower] = [livenessOf(BEGINS), livenessOf(ANSWERS)]
     const [session = 0] = [p, q].map((partition) =>
       follower.acceptQuiescence(LEADER, leader.offerQuiescence(FOLLOWER, partition, term, 0), partition, term, 0)
@@ -97,7 +97,7 @@ suite('node heartbeats', ({ test }) => {
     expect.equal(beat(leader, 200).woken, [{ partition: p, term }])
   })
 
-  test('are answered, and the node that answers sends none of its own', () => {
+  test('are acknowledged, and the node that replies sends none of its own', () => {
     const { leader, follower } = agreed()
     for (let nowMs = 200; nowMs <= 2000; nowMs += 200) {
       follower.step(LEADER, beat(leader, nowMs), nowMs + 50)

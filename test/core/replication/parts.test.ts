@@ -7,7 +7,7 @@ import type { LogEntry } from '../../../protocols/replication/index.js'
 import { expect, suite } from '../../harness.js'
 import { entriesOf, member } from './bench.js'
 
-suite('parts of replication', ({ test }) => {
+suite('replication data structures', ({ test }) => {
   test('the index that a quorum has reached is the highest one that a majority has', () => {
     const table: Array<[values: number[], agreed: number]> = [
       [[7], 7],

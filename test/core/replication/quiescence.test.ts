@@ -21,7 +21,7 @@ function quiescentFollower(): Bench {
   return bench
 }
 
-/** Followers 2 and 3 answer every heartbeat, and accept every offer to become quiescent. */
+/** Followers 2 and 3 acknowledge every heartbeat, and accept every offer to become quiescent. */
 function keep(bench: Bench, durationMs: number): void {
   for (const untilMs = bench.nowMs + durationMs; bench.nowMs < untilMs;) {
     bench.pass(20)
@@ -72,7 +72,7 @@ suite('a quiescent follower', ({ test }) => {
     }
   })
 
-  test('accepts an offer to become quiescent only if its whole log is durable and committed', () => {
+  test('accepts an offer to become quiescent only if its entire log is durable and committed', () => {
     const bench = new Bench()
     bench.step(2, append({ term: 1, log: [1], commit: 1, quiesceSession: SESSION }))
     expect.is(
@@ -151,7 +151,7 @@ suite('a quiescent follower', ({ test }) => {
     expect.ok(bench.group.nextDeadlineMs >= 1500 && bench.group.nextDeadlineMs <= 2500)
   })
 
-  test('is woken by any candidate, and still refuses its vote while the leader is alive', () => {
+  test('is woken by any candidate, and still rejects its vote while the leader is alive', () => {
     const bench = quiescentFollower()
     bench.nowMs = 500
     bench.step(3, voteRequest(2, [1, 1], { preVote: true }))
@@ -166,7 +166,7 @@ suite('a quiescent follower', ({ test }) => {
     expect.ok(bench.group.nextDeadlineMs <= 50_150)
   })
 
-  test('reads without waking up, and repeats the request if no answer comes', () => {
+  test('reads without waking up, and repeats the request if no reply comes', () => {
     const bench = quiescentFollower()
     bench.read(9)
     expect.is(bench.takeSent('read-request', 2).length, 1)
@@ -230,7 +230,7 @@ suite('a quiescent leader', ({ test }) => {
     expect.is(bench.group.nextDeadlineMs, Infinity)
   })
 
-  test('stays in office while node heartbeats arrive with slow echoes, and gives its next heartbeat a whole timeout', () => {
+  test('remains leader while node heartbeats arrive with slow echoes, and gives its next heartbeat a full timeout', () => {
     const bench = quiescentLeader()
     bench.nowMs += 900
     bench.group.woken({ partition, member: member(2), heardMs: bench.nowMs - 500, contactMs: 0 }, bench.nowMs)
@@ -249,7 +249,7 @@ suite('a quiescent leader', ({ test }) => {
     expect.is(bench.steppedDown, 1)
   })
 
-  test('sends heartbeats to a follower that the heartbeats between nodes no longer cover, and steps down if no quorum answers', () => {
+  test('sends heartbeats to a follower that the heartbeats between nodes no longer cover, and steps down if no quorum replies', () => {
     const bench = quiescentLeader()
     const contactMs = bench.nowMs
     bench.nowMs += 1000
@@ -283,7 +283,7 @@ suite('a quiescent group', ({ test }) => {
     for (const node of cluster.nodes) if (node !== leader) expect.ok(cluster.nowMs - node.up.lastLeaderContactMs < 450)
   })
 
-  test('answers reads anywhere, takes writes, and becomes quiescent again', () => {
+  test('serves reads anywhere, takes writes, and becomes quiescent again', () => {
     const { cluster, leader } = quiescentCluster('use')
     const offers: boolean[] = []
     cluster.hooks.sent = (_node, _to, message) => {
@@ -383,7 +383,7 @@ suite('a quiescent group', ({ test }) => {
 
   // Simulator seeds 200378, 200712 and 200846 with --leases: a learner never counted as caught up, so resharding waited
   // for it for ever.
-  test('recognises that a member is up to date although its last answers were lost', () => {
+  test('recognises that a member is up to date although its last replies were lost', () => {
     const { cluster, leader } = quiescentCluster('lost answers')
     const mute = cluster.nodes.find((node) => node !== leader)
     cluster.hooks.drops = (from, _to, message) => from === mute && message.kind === 'append-reply'
@@ -398,7 +398,7 @@ suite('a quiescent group', ({ test }) => {
   })
 
   // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knew no member to
-  // ask and learners never campaign.
+  // contact and learners never campaign.
   test('includes a learner that is created while the others are quiescent', () => {
     const cluster = new Cluster({ voters: 3, spares: 1, seed: 'late learner' })
     for (const number of [1, 2, 3]) cluster.start(cluster.node(number))

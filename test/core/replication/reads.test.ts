@@ -4,7 +4,7 @@ import { accepted, append, Bench, member, partition, readReply, readRequest, ref
 const newestRound = (bench: Bench): number => Math.max(...bench.peekSent('append').map(({ round }) => round))
 
 suite('linearizable reads', ({ test }) => {
-  test('a leader answers once a quorum has answered a round that began after the read arrived', () => {
+  test('a leader serves a read once a quorum has acknowledged a round that began after the read arrived', () => {
     const bench = new Bench().leadReady()
     bench.read(7)
     const round = newestRound(bench)
@@ -18,7 +18,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.ready, [7])
   })
 
-  test('a refusal in the same term answers the round as well', () => {
+  test('a rejection in the same term also acknowledges the round', () => {
     const bench = new Bench().leadReady()
     bench.read(7)
     bench.step(2, refused(1, 0, 0, newestRound(bench)))
@@ -58,7 +58,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.ready, [1, 2, 3])
   })
 
-  test('a read that joins others in the same turn gets an index that is valid for its own arrival', () => {
+  test('a read that is batched with others in the same turn gets an index that is valid for its own arrival', () => {
     const bench = new Bench().leadReady()
     bench.propose()
     bench.group.read(1, bench.nowMs)
@@ -74,7 +74,7 @@ suite('linearizable reads', ({ test }) => {
     )
   })
 
-  test('if reads of too many turns are waiting, further ones join the newest and wait for a new round', () => {
+  test('if reads of too many turns are waiting, further ones are added to the newest batch and wait for a new round', () => {
     const bench = new Bench().leadReady()
     for (let id = 1; id <= 256; id++) bench.read(id).pass(2)
     const full = newestRound(bench)
@@ -86,7 +86,7 @@ suite('linearizable reads', ({ test }) => {
     expect.is(bench.ready.length, 258)
   })
 
-  test('a new leader answers no read before it has committed an entry of its own term', () => {
+  test('a new leader serves no read before it has committed an entry of its own term', () => {
     const bench = new Bench({ boot: { log: [1, 1], commit: 1, term: 3 } }).lead()
     bench.read(7)
     const round = newestRound(bench)
@@ -97,7 +97,7 @@ suite('linearizable reads', ({ test }) => {
     expect.is(bench.group.appliedIndex, 3)
   })
 
-  test('a leader that steps down refuses its reads', () => {
+  test('a leader that steps down rejects its reads', () => {
     const bench = new Bench().leadReady()
     bench.read(7)
     bench.step(2, append({ term: 5, prev: [1, 1] }))
@@ -105,7 +105,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.ready, [])
   })
 
-  test('a deposed leader without connections answers no read', () => {
+  test('a deposed leader without connections serves no read', () => {
     const bench = new Bench().leadReady()
     bench.pass(500)
     bench.read(7)
@@ -114,7 +114,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.refusals, [7])
   })
 
-  test('a group of one answers at once', () => {
+  test('a group of one serves reads at once', () => {
     const bench = new Bench({ voters: 1 }).flush()
     bench.read(1)
     expect.equal(bench.ready, [1])
@@ -123,7 +123,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.ready, [1, 2])
   })
 
-  test('a follower asks its leader, and answers when it has applied the index that the leader named', () => {
+  test('a follower requests a read index from its leader, and serves the read once it has applied that index', () => {
     const bench = new Bench({ boot: { log: [1, 1, 1] } })
     bench.step(2, append({ term: 1, prev: [3, 1], commit: 1 })).flush()
     bench.sent = []
@@ -149,7 +149,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal([bench.group.commitIndex, ...bench.ready], [3, 4])
   })
 
-  test('a read request is repeated every heartbeat with the same number until it is answered', () => {
+  test('a read request is repeated every heartbeat with the same number until a reply arrives', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1] }))
     bench.read(4)
@@ -165,7 +165,7 @@ suite('linearizable reads', ({ test }) => {
     expect.is(bench.takeSent('read-request').length, 0)
   })
 
-  test('answers to other requests, of other terms and from other members than the leader are ignored', () => {
+  test('replies to other requests, of other terms and from other members than the leader are ignored', () => {
     const bench = new Bench({ boot: { log: [1], term: 4 } })
     bench.step(2, append({ term: 4, prev: [1, 1] })).flush()
     bench.read(4)
@@ -178,7 +178,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.refusals, [])
   })
 
-  test('after a restart a replica uses other request numbers: a late answer to the earlier process must not count', () => {
+  test('after a restart a replica uses other request numbers: a late reply to the earlier process must not count', () => {
     const numberOf = (seed: string): number => {
       const bench = new Bench({ boot: { log: [1] }, seed })
       bench.step(2, append({ term: 1, prev: [1, 1] }))
@@ -190,7 +190,7 @@ suite('linearizable reads', ({ test }) => {
     expect.ok(numbers.every((number) => Number.isSafeInteger(number) && number >= 0))
   })
 
-  test('a change of leader refuses pending read requests, not confirmed ones', () => {
+  test('a change of leader rejects pending read requests, not confirmed ones', () => {
     const bench = new Bench({ boot: { log: [1, 1] } })
     bench.step(2, append({ term: 1, prev: [2, 1] })).read(1)
     const id = bench.takeSent('read-request')[0]?.id ?? -1
@@ -201,7 +201,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.ready, [1])
   })
 
-  test('without a leader a read is refused at once', () => {
+  test('without a leader a read is rejected at once', () => {
     const bench = new Bench()
     bench.read(1)
     expect.equal(bench.refusals, [1])
@@ -224,7 +224,7 @@ suite('linearizable reads', ({ test }) => {
     )
   })
 
-  test('a replica that is not the leader of the term refuses the request', () => {
+  test('a replica that is not the leader of the term rejects the request', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, readRequest(1, 70))
     expect.equal(
@@ -249,7 +249,7 @@ suite('linearizable reads', ({ test }) => {
     expect.equal(bench.ready, [1, ...Array.from({ length: 36 }, (_, at) => 65 + at)])
   })
 
-  test('a read that is pending when leadership is handed over is refused once the newer term is known', () => {
+  test('a read that is pending when leadership is transferred is rejected once the newer term is known', () => {
     const bench = new Bench().leadReady()
     bench.group.transferLeadership(member(2), bench.nowMs)
     bench.take()

@@ -14,7 +14,7 @@ function left(): Bench {
   return bench
 }
 
-suite('a group that has lost its quorum for good', ({ test }) => {
+suite('a group that has permanently lost its quorum', ({ test }) => {
   test('continues with a single replica once the recovery is on its disk, with a log start beyond all others, and regardless of its vote floor', () => {
     const bench = left()
     expect.ok(bench.group.recover(FAR, bench.nowMs))
@@ -29,7 +29,7 @@ suite('a group that has lost its quorum for good', ({ test }) => {
     expect.is(bench.sent.length, 0, 'no vote is requested')
   })
 
-  test('starts its log after all entries of any copy, however many there were', () => {
+  test('starts its log after all entries of any replica, however many there were', () => {
     const lastIndex = toLogIndex(2 ** 33)
     const term = recoveryTerm(
       [

@@ -5,14 +5,14 @@ import { Cluster } from './cluster.js'
 const preferred = toMemberId(2)
 const MINUTE_MS = 60_000
 
-/** Cuts off the preferred voter (the one to which leadership returns when possible) for 2 s, and reconnects it. */
+/** Isolates the preferred voter (the one to which leadership returns when possible) for 2 s, and reconnects it. */
 function interrupt(cluster: Cluster): void {
   cluster.isolate(cluster.node(preferred))
   cluster.runFor(2000)
   cluster.network.heal()
 }
 
-/** A group whose preferred voter was cut off once every 8 s, for this many minutes. */
+/** A group whose preferred voter was isolated once every 8 s, for this many minutes. */
 function flapping(seed: string, minutes: number): Cluster {
   const cluster = new Cluster({ voters: 3, seed, preferred }).startAll()
   cluster.elect()
@@ -76,7 +76,7 @@ suite('returns to a preferred voter whose link keeps failing', ({ test }) => {
     expect.ok(cluster.runFor(5 * MINUTE_MS, () => cluster.node(preferred).up.isLeaderReady))
   })
 
-  test('a long time in office makes the next return quick again', () => {
+  test('a long time as leader makes the next return quick again', () => {
     const cluster = flapping('forgiven', 1)
     expect.ok(cluster.runFor(5 * MINUTE_MS, () => cluster.leader?.member === preferred))
     cluster.runFor(6 * MINUTE_MS)

@@ -51,7 +51,7 @@ function step(cluster: Cluster, kind: Kind, number: number, withinMs = 20_000): 
     throw new Error(`seed ${cluster.options.seed}: ${kind} ${number} did not end:\n${cluster.log.join('\n')}`)
 }
 
-/** Proposes a change to this node, and returns the answer. */
+/** Proposes a change to this node, and returns the result. */
 const propose = (cluster: Cluster, node: Node, kind: Kind, number: number): string => {
   const proposal = cluster.change(node, { kind, member: toMemberId(number) })
   return proposal.kind === 'accepted' ? 'accepted' : proposal.reason
@@ -114,7 +114,7 @@ suite('scenarios with configuration changes', ({ test }) => {
     })
   }
 
-  test('a new member learns, answers reads, votes, and can lead', () => {
+  test('a new member learns, serves reads, votes, and can lead', () => {
     const cluster = ledByOne({ voters: 3, spares: 1, seed: 'newcomer' })
     const newcomer = cluster.node(4)
     step(cluster, 'add-learner', 4)
@@ -198,7 +198,7 @@ suite('scenarios with configuration changes', ({ test }) => {
     expect.is(cluster.leaderChanges, 1)
   })
 
-  test('a member that was removed while it was cut off deposes no leader when it returns, and learns that it was removed', () => {
+  test('a member that was removed while it was isolated deposes no leader when it returns, and learns that it was removed', () => {
     const cluster = ledByOne({ voters: 4, seed: 'disruptive' })
     const removed = cluster.node(4)
     cluster.isolate(removed)

@@ -83,7 +83,7 @@ suite('scenarios of elections', ({ test }) => {
     expect.is(leader.up.role, 'leader')
   })
 
-  test('8. a member that was cut off returns without causing an election', () => {
+  test('8. a member that was isolated returns without causing an election', () => {
     const cluster = new Cluster({ voters: 3, seed: 'returning' }).startAll()
     const leader = cluster.elect()
     const term = leader.up.term
@@ -146,7 +146,7 @@ suite('scenarios of elections', ({ test }) => {
     expect.ok(cluster.leaderChanges <= 2)
   })
 
-  test('9. followers with a live leader refuse a candidate of any term', () => {
+  test('9. followers with a live leader reject a candidate of any term', () => {
     const cluster = new Cluster({ voters: 5, seed: 'refusal' }).startAll()
     const leader = cluster.elect()
     const [deaf] = others(cluster, leader)
@@ -250,7 +250,7 @@ suite('scenarios of elections', ({ test }) => {
     expect.ok(slowestMs < 40_000, `the slowest took ${slowestMs} ms`)
   })
 
-  test('12. handover to each member during writes loses nothing and takes a few round trips', () => {
+  test('12. leadership transfer to each member during writes loses nothing and takes a few round trips', () => {
     const cluster = new Cluster({ voters: 3, seed: 'handover' }).startAll()
     for (const target of [1, 2, 3, 1, 3, 2]) {
       const leader = cluster.elect()
@@ -270,7 +270,7 @@ suite('scenarios of elections', ({ test }) => {
     expect.ok(cluster.isCaughtUp)
   })
 
-  test('12. a handover to a dead member is given up, and the leader continues', () => {
+  test('12. a leadership transfer to a dead member is aborted, and the leader continues', () => {
     const cluster = new Cluster({ voters: 3, seed: 'handover to the dead' }).startAll()
     const leader = cluster.elect()
     const [target] = others(cluster, leader)

@@ -215,7 +215,7 @@ suite('scenarios of the log', ({ test }) => {
     expect.equal(cluster.anomalies, [])
   })
 
-  test('17. a deposed leader in the minority answers no read while the majority writes', () => {
+  test('17. a deposed leader in the minority serves no read while the majority writes', () => {
     const cluster = new Cluster({ voters: 5, seed: 'deposed' }).startAll()
     const old = cluster.elect()
     cluster.write(old)
@@ -240,7 +240,7 @@ suite('scenarios of the log', ({ test }) => {
     expect.ok(cluster.isCaughtUp)
   })
 
-  test('18. reads at every member, during writes and handovers, see all writes acknowledged before', () => {
+  test('18. reads at every member, during writes and leadership transfers, see all writes acknowledged before', () => {
     const cluster = new Cluster({
       voters: 3,
       seed: 'follower reads',

@@ -39,7 +39,7 @@ suite('the window of one member', ({ test }) => {
     expect.ok(window.admits(c, 1000), 'neither for the answer to the first nor for the turn of the second')
   })
 
-  test('lets heartbeats overtake only if entries can be what delays them, and is not raised by their quick answers', () => {
+  test('lets heartbeats overtake only if entries can be what delays them, and is not raised by their quick replies', () => {
     const window = new SendWindow(8 * MIB)
     window.heartbeatOverdue(0, 200)
     expect.equal([window.isBackedUp(200), window.isOvertaking(200)], [false, false])
@@ -110,7 +110,7 @@ suite('a leader whose node leads other groups, too', ({ test }) => {
     expect.equal(sentTo2(bench), [LARGE])
   })
 
-  test("does not delay the other groups with entries that a follower ignores, although the follower's node answers those groups", () => {
+  test("does not delay the other groups with entries that a follower ignores, although the follower's node replies to those groups", () => {
     const bench = new Bench().leadReady()
     const window = windowOf(bench)
     bench.propose(LARGE)

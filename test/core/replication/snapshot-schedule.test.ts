@@ -27,7 +27,7 @@ suite('the schedule of snapshots for one follower', ({ test }) => {
     )
   })
 
-  test('tries again at once when the cause of a failure may be gone, but not beside a snapshot that is under way', () => {
+  test('tries again at once when the cause of a failure may be gone, but not beside a snapshot that is in progress', () => {
     const schedule = new SnapshotSchedule(OPTIONS)
     schedule.end('no-space', 1, 0)
     expect.not(schedule.isDue(59_999))
@@ -40,7 +40,7 @@ suite('the schedule of snapshots for one follower', ({ test }) => {
   })
 
   for (const outcome of ['failed', 'no-space'] as const) {
-    test(`forgets earlier failures if their cause ends while a snapshot is under way, which then ends as "${outcome}"`, () => {
+    test(`forgets earlier failures if their cause ends while a snapshot is in progress, which then ends as "${outcome}"`, () => {
       const schedule = new SnapshotSchedule(OPTIONS)
       for (let failure = 0; failure < 10; failure++) schedule.end('no-space', 1, 0)
       schedule.begin(toLogIndex(10), 60_000)

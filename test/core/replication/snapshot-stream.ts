@@ -81,7 +81,7 @@ export function streamSnapshot(cluster: SnapshotCluster, sender: Node, to: Membe
         content.installing = false
       })
       cluster.snapshotsInstalled++
-      cluster.turn(target) // one pass of the node's main loop, so that the writes that complete the snapshot reach the disk in one batch
+      cluster.turn(target) // one turn, so that the writes that complete the snapshot reach the disk in one batch
       cluster.agenda.after(1, () => {
         report(true)
       })

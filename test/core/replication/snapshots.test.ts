@@ -22,7 +22,7 @@ const install = (bench: Bench, header: SnapshotPosition): void => {
 }
 
 suite('the receiver of a snapshot', ({ test }) => {
-  test('refuses one with nothing new, from an older leader or from a node outside the group', () => {
+  test('rejects one with nothing new, from an older leader or from a node outside the group', () => {
     const bench = new Bench({ boot: { log: [1, 1, 2], commit: 2, term: 4 } })
     expect.is(offer(bench, 2, position(4, 2, 1)), false)
     expect.is(offer(bench, 2, position(4, 1, 1)), false)
@@ -34,14 +34,14 @@ suite('the receiver of a snapshot', ({ test }) => {
     expect.is(bench.group.isInstalling, true)
   })
 
-  test('refuses one if entries committed here contradict the leader: this may be their last copy', () => {
+  test('rejects one if entries committed here contradict the leader: this may be their last copy', () => {
     const bench = new Bench({ boot: { log: [1, 1, 1], commit: 3 } })
     bench.step(2, append({ term: 2, prev: [3, 2] }))
     expect.ok(bench.group.isContradicted)
     expect.is(offer(bench, 2, position(2, 9, 2)), false)
   })
 
-  test('notices if the leader has committed entries that contradict its snapshot, and refuses one after which the log could not grow', () => {
+  test('notices if the leader has committed entries that contradict its snapshot, and rejects one after which the log could not grow', () => {
     const bench = new Bench({ boot: { log: [1] } })
     const header = position(3, 3, 2)
     expect.is(offer(bench, 2, position(3, Number.MAX_SAFE_INTEGER, 2)), false)
@@ -81,7 +81,7 @@ suite('the receiver of a snapshot', ({ test }) => {
     )
   })
 
-  test('replaces its whole log by a snapshot from beyond it, and tells the leader once that is durable', () => {
+  test('replaces its entire log by a snapshot from beyond it, and tells the leader once that is durable', () => {
     const bench = new Bench({ boot: { log: [1, 1], commit: 1, term: 3 } })
     const header = position(3, 9, 2)
     offer(bench, 2, header)
@@ -148,7 +148,7 @@ suite('the receiver of a snapshot', ({ test }) => {
     expect.is(Math.max(...bench.takeSent('append-reply').map(({ index }) => index)), 6)
   })
 
-  test('refuses a later offer of an older state', () => {
+  test('rejects a later offer of an older state', () => {
     const bench = new Bench({ boot: { log: [1, 1, 1, 1, 1], commit: 4 } })
     expect.is(offer(bench, 2, position(1, 9, 1)), true)
     expect.is(offer(bench, 2, position(1, 3, 1)), false)
@@ -199,7 +199,7 @@ suite('the receiver of a snapshot', ({ test }) => {
     expect.is(bench.group.isInstalling, false)
   })
 
-  test('refuses a snapshot that contradicts committed entries', () => {
+  test('rejects a snapshot that contradicts committed entries', () => {
     const bench = new Bench({ boot: { log: [1, 1, 1, 1], commit: 4, installing: true, term: 3 } })
     expect.is(offer(bench, 2, position(3, 3, 2)), false)
     expect.is(bench.anomalies.length, 1)
@@ -222,7 +222,7 @@ suite('the receiver of a snapshot', ({ test }) => {
     expect.is(bench.group.firstIndex, 1)
   })
 
-  test('refuses a snapshot of its own term if it is the leader', () => {
+  test('rejects a snapshot of its own term if it is the leader', () => {
     const bench = new Bench().leadReady()
     expect.is(offer(bench, 2, position(1, 9, 1)), false)
     expect.is(bench.group.role, 'leader')

@@ -6,8 +6,8 @@ import type { BenchOptions } from './bench.js'
 const DELAY_MS = 10
 
 /**
- * Lets `count` heartbeats pass. Each follower answers a heartbeat `afterMs` after it was sent; `answers` must be in the
- * order of `afterMs`.
+ * Lets `count` heartbeats pass. Each follower acknowledges a heartbeat `afterMs` after it was sent; `answers` must be
+ * in the order of `afterMs`.
  */
 function beat(bench: Bench, count: number, answers: ReadonlyArray<readonly [follower: number, afterMs: number]>): void {
   for (let beats = 0; beats < count; beats++) {
@@ -22,7 +22,7 @@ function beat(bench: Bench, count: number, answers: ReadonlyArray<readonly [foll
   bench.sent = []
 }
 
-/** A leader whose followers have answered some heartbeats. */
+/** A leader whose followers have acknowledged some heartbeats. */
 function leading(
   answers: ReadonlyArray<readonly [follower: number, afterMs: number]> = [
     [2, 1],
@@ -120,7 +120,7 @@ suite('followers that are not needed for a commit', ({ test }) => {
     expect.equal(sentTo(bench, 3), [2, 2])
   })
 
-  test('are asked to confirm reads if the others do not answer', () => {
+  test('are used to confirm reads if the others do not reply', () => {
     const bench = leading()
     bench.read(1)
     expect.equal([sentTo(bench, 2), sentTo(bench, 3)], [[0], []])
@@ -133,7 +133,7 @@ suite('followers that are not needed for a commit', ({ test }) => {
     expect.equal(bench.ready, [1])
   })
 
-  test('are not asked as long as the others answer', () => {
+  test('are not used for reads as long as the others reply', () => {
     const bench = leading()
     for (let id = 1; id <= 20; id++) {
       bench.read(id)
@@ -179,7 +179,7 @@ suite('entries that may lag', ({ test }) => {
     expect.equal([bench.peekSent('read-reply', 3).length, sentTo(bench, 3)], [1, [1]])
   })
 
-  test('reach them after the short delay if the quick follower stops answering', () => {
+  test('reach them after the short delay if the quick follower stops replying', () => {
     const bench = leading()
     for (let count = 0; count < 15; count++) commit(bench)
     bench.propose(1, true)

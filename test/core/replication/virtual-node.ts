@@ -23,10 +23,7 @@ export interface ClusterOptions {
   readonly links?: LinkBehaviour
   /** The minimum and maximum duration of a disk flush, in ms. */
   readonly flushMs?: readonly [number, number]
-  /**
-   * If true (default), the writes of all turns (passes of a node's main loop) during a flush form one batch. If false,
-   * each turn has its own.
-   */
+  /** If true (default), the writes of all turns during a flush form one batch. If false, each turn has its own. */
   readonly groupCommit?: boolean
   readonly snapshotMs?: readonly [number, number]
   /**
@@ -60,7 +57,7 @@ export class Node {
   readonly member: MemberId
   readonly disk: LogDisk
   group: ReplicationGroup | undefined
-  /** Belongs to the running process; undefined while the node is down. */
+  /** The node-level heartbeats of the running process; undefined while the node is down. */
   liveness: NodeLiveness | undefined
   life = 0
   machine: MachineState

@@ -3,14 +3,16 @@ import { openNodeDisk } from '../../../src/disk/level/index.js'
 import type { NodeDisk } from '../../../src/disk/level/index.js'
 import { DiskError } from '../../../src/ports/index.js'
 
-/** A thread for claim.test.ts. It says `loaded`, obeys each `Order`, and answers `open` or the reason why not. */
+/**
+ * A worker thread for claim.test.ts. It posts `loaded`, executes each `Order`, and responds with `open` or the error.
+ */
 export type Order = 'open' | 'close' | 'write' | 'work' | 'overflow' | 'exit'
 
 const { directory, arrivals } = workerData as { directory: string; arrivals?: Int32Array }
 const ALL = { from: Buffer.alloc(0), to: Buffer.alloc(1, 0xff) }
 let disk: NodeDisk | undefined
 
-/** Keeps writes and compactions under way, and perhaps iterators. */
+/** Keeps writes and compactions in progress, and perhaps iterators. */
 function work(opened: NodeDisk, reads: boolean): void {
   const write = (): void => {
     const key = Buffer.from(String(Math.floor(Math.random() * 500)))
@@ -35,7 +37,7 @@ async function obey(order: Order): Promise<string> {
   if (order === 'exit') process.exit()
   if (order === 'overflow') for (const kept: unknown[] = []; ;) kept.push(Array.from({ length: 100_000 }))
   if (order === 'close') return await (disk?.close() ?? Promise.resolve()).then(() => 'closed')
-  // Two threads go on at the same instant.
+  // A barrier, so that two threads open the directory at the same instant.
   if (arrivals !== undefined) {
     const before = Atomics.add(arrivals, 0, 1)
     if (before % 2 === 0) Atomics.wait(arrivals, 0, before + 1)

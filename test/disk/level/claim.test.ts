@@ -41,7 +41,7 @@ async function openWhenFree(directory: string): Promise<NodeDisk> {
 
 /**
  * The open files of the database, the log and the claim; none where there is no /proc. Others do not count: Node.js
- * loses the descriptor of an asynchronous `open` that is under way when its thread is terminated.
+ * loses the descriptor of an asynchronous `open` that is in progress when its thread is terminated.
  */
 const openFilesIn = (directory: string): string[] =>
   (existsSync('/proc/self/fd') ? readdirSync('/proc/self/fd') : [])
@@ -92,12 +92,12 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
       const directory = temporaryDirectory()
       for (let round = 0; round < TERMINATION_COUNT; round++) {
         const worker = await thread(directory)
-        // The other threads are asked to exit, as a node's is (`docs/internals/measured.md`,
+        // The other threads are told to exit, as a node's is (`docs/internals/measurements.md`,
         // "A terminated thread can abort the process").
         const order = round % 3 === 0 ? 'write' : 'work'
         if (round % 3 === 2) worker.postMessage(order, [])
         else expect.is(await ask(worker, order), 'open')
-        await delay(Math.random() * (round % 3 === 2 ? 100 : 300)) // any moment must do
+        await delay(Math.random() * (round % 3 === 2 ? 100 : 300)) // must work at any moment
         const exited = once(worker, 'exit')
         if (order === 'write') void worker.terminate()
         else worker.postMessage('exit', [])

@@ -487,7 +487,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       )
     })
 
-    test('range reads see the moment of the call, and call back later', async () => {
+    test('range reads see the state at the time of the call, and call back later', async () => {
       await write(disk, put('a', '1'))
       let isTold = false
       disk.readRanges([], () => {
@@ -499,7 +499,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       expect.equal([...new Set((await reading).map(({ entries }) => pairs(entries).join()))], ['a=1'])
     })
 
-    test('range reads of a read view see its moment as often as they are made, and fail as closed once it is', async () => {
+    test('range reads of a read view see its snapshot as often as they are made, and fail as closed once it is', async () => {
       await write(disk, put('a', '1'))
       const readView = disk.readView()
       const read = (): Promise<readonly RangeResult[] | DiskError> =>
@@ -525,7 +525,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       )
     })
 
-    test('free bytes are a whole number', () => {
+    test('free bytes are an integer', () => {
       expect.ok(Number.isSafeInteger(disk.freeBytes()) && disk.freeBytes() >= 0)
     })
 

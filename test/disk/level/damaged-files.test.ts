@@ -18,7 +18,7 @@ const filesOf = (directory: string): string[] =>
       .map(({ name }) => join(folder, name))
   )
 
-/** The files as a killed process would leave them. */
+/** Copies a directory, which captures its files as a killed process would leave them. */
 function copyOf(directory: string): string {
   const copy = temporaryDirectory()
   for (const file of filesOf(directory)) cpSync(join(directory, file), join(copy, file))
@@ -163,7 +163,7 @@ suite('a wrong bit in a table of LevelDB', ({ test }) => {
   })
 })
 
-suite('damage to a file of an open disk that its next start would refuse', ({ test }) => {
+suite('damage to a file of an open disk that its next start would reject', ({ test }) => {
   const zeroHalf = (path: string): void => {
     const bytes = readFileSync(path)
     writeFileSync(path, bytes.fill(0, 0, bytes.findLastIndex((byte) => byte !== 0) >>> 1), { flag: 'r+' })

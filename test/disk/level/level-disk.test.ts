@@ -220,7 +220,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     rmSync(directory, { recursive: true })
   })
 
-  test('a second open in this process is refused for any path, and does not release the lock', async () => {
+  test('a second open in this process is rejected for any path, and does not release the lock', async () => {
     await write(await opened(), put('a', '1'))
     const link = `${directory}-link`
     symlinkSync(directory, link)
@@ -236,12 +236,12 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     expect.match(await Child.node('open', directory).until(/./), /^refused locked/)
   })
 
-  test('if it is opened twice at the same time, one of the calls is refused', async () => {
+  test('if it is opened twice at the same time, one of the calls is rejected', async () => {
     const both = await Promise.allSettled([opened(), opened()])
     expect.is(both.filter(({ status }) => status === 'fulfilled').length, 1)
   })
 
-  test('another process is refused, with the directory and the process that has it open', async () => {
+  test('another process is rejected, with the directory and the process that has it open', async () => {
     await opened()
     const line = await Child.node('open', directory).until(/./)
     expect.match(line, /^refused locked/)
@@ -274,7 +274,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     await disk.close()
   })
 
-  test('a directory on a read-only file system is refused with that reason, whether it exists or not', async () => {
+  test('a directory on a read-only file system is rejected with that reason, whether it exists or not', async () => {
     const mounted = mount(1024 * 1024)
     if (mounted === undefined) return skipped('this user may not mount file systems')
     try {
@@ -289,7 +289,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     }
   })
 
-  test('a directory under /proc is refused at once', async () => {
+  test('a directory under /proc is rejected at once', async () => {
     if (process.platform !== 'linux') return skipped('only Linux has /proc')
     expect.match(
       (await refusal('/proc/d/e')).message,
@@ -297,7 +297,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     )
   })
 
-  test('a path that is not a directory is refused without a crash', async () => {
+  test('a path that is not a directory is rejected without a crash', async () => {
     writeFileSync(join(directory, 'file'), '')
     const failure = await refusal(join(directory, 'file'))
     expect.is(failure.code, 'read_failed')
@@ -346,7 +346,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     expect.match(failure.message, /is empty/)
   })
 
-  test('a directory of another version is refused with the way out, and left as it is', async () => {
+  test('a directory of another version is rejected with the remedy, and left as it is', async () => {
     await write(await opened(), put('a', '1'))
     await open.splice(0)[0]?.close()
     const [format, before] = [join(directory, 'format.json'), readdirSync(database())]
@@ -443,13 +443,13 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     )
     writeFileSync(join(directory, 'ignore-damaged-tables'), '')
     const disk = await opened()
-    // One of these ends just before `kz`, which alone exceeds the limit on bytes.
+    // One of these reads ends just before `kz`, which alone exceeds the limit on bytes.
     const beforeLarge = Array.from({ length: 400 }, (_, at) => ({ countMax: 601 + at, bytesMax: 150_000 }))
     for (const limit of [{ countMax: 600 }, { bytesMax: 60_000 }, ...beforeLarge]) {
       const failure = await readRanges(disk, part('k', 'l', limit)).catch((error: unknown) => error)
       expect.ok(failure instanceof DiskError && failure.code === 'corrupt', `${JSON.stringify(limit)} gives no error`)
     }
-    // These share iterators, and each ends at its count.
+    // These reads share iterators, and each ends at its count.
     const short = Array.from({ length: 1000 }, (_, at) => part(`k${at}`, 'l', { countMax: 2 }))
     const failure = await readRanges(disk, ...short).catch((error: unknown) => error)
     expect.ok(failure instanceof DiskError && failure.code === 'corrupt', 'short reads give no error')
@@ -558,7 +558,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     expect.equal(options, [{ sync: true }, { sync: true }, { sync: true }])
   })
 
-  test('close waits for earlier calls, and refuses later ones', async () => {
+  test('close waits for earlier calls, and rejects later ones', async () => {
     const disk = await opened()
     const told: number[] = []
     for (let index = 0; index < 20; index++)

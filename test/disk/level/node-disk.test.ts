@@ -66,14 +66,14 @@ suite('the log in real files', ({ test }) => {
     const directory = await written(true)
     expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'c'])
     damage(directory, 'c')
-    rmSync(join(directory, 'acknowledged')) // as if c had not been
+    rmSync(join(directory, 'acknowledged')) // as if c had not been acknowledged
     const disk = await open(directory)
     await write(disk, put('d', large('d')))
     await disk.close()
     expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'd'])
   })
 
-  test('before the tail, a damaged value costs only itself, and a damaged header or a missing file is refused by name', async () => {
+  test('before the tail, a damaged value costs only itself, and a damaged header or a missing file is rejected by name', async () => {
     const [directory, other] = [await written(true), await written(true)]
     damage(other, 'b')
     expect.equal(await lettersOf(await open(other)), ['a', '?', 'c'])
@@ -219,7 +219,10 @@ suite('the log in real files', ({ test }) => {
 })
 
 suite('the permissions of a data directory', ({ test }) => {
-  /** What other users may use once a value is stored, except for LevelDB's files, which their folder hides. */
+  /**
+   * Stores a value, and lists the paths that other users can access. LevelDB's files are skipped, because their folder
+   * protects them.
+   */
   const openAfterWriting = (root: string, below: string): Promise<string[]> =>
     withoutUmask(async () => {
       const disk = await open(join(root, below))

@@ -29,13 +29,13 @@ suite('an uncached read of LevelDB', ({ test, beforeEach, afterEach }) => {
     expect.equal([disk.getUncached(KEY), disk.getUncached(VALUE)], [VALUE, undefined])
   })
 
-  test('asks LevelDB not to fill its cache', () => {
+  test("does not fill LevelDB's cache", () => {
     const spy = mock.method(ClassicLevel.prototype, 'getSync')
     disk.getUncached(KEY)
     expect.is(spy.mock.calls[0]?.arguments[1]?.fillCache, false)
   })
 
-  test('never reports a failure as a missing key, whose value the cleaner would give up', async () => {
+  test('never reports a failure as a missing key, whose value the cleaner would discard', async () => {
     await disk.close()
     expect.throws(
       () => disk.getUncached(KEY),

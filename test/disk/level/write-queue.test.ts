@@ -204,7 +204,7 @@ suite('WriteQueue', ({ test }) => {
     await idle(queue)
   })
 
-  test('closing gives up a clear, which may take minutes, but completes the writes, also one that waits for a clear', async () => {
+  test('closing aborts a clear, which may take minutes, but completes the writes, also one that waits for a clear', async () => {
     const target = new (class extends FlakyTarget {
       override nextKeys({ from }: KeyRange, after: Uint8Array | undefined): Promise<Uint8Array[]> {
         return from[0] === 'k'.charCodeAt(0)

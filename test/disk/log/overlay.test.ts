@@ -13,7 +13,7 @@ function duringCheckpoint(): Overlay {
   return overlay
 }
 
-suite('the changes that wait for a checkpoint', ({ test }) => {
+suite("the memtable's changes that wait for a checkpoint", ({ test }) => {
   test('are the newest of each key, also after earlier ones were read', () => {
     const overlay = new Overlay()
     overlay.add([remove('a'), put('a', '1'), put('b', '1')])

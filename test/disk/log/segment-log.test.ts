@@ -44,7 +44,7 @@ suite('the log in segments', ({ test, beforeEach }) => {
     )
   })
 
-  /** On a full disk, the steps never end. */
+  /** Runs the pending steps. On a full disk they never end, so at most 1000 run. */
   const settle = (): void => {
     for (let left = log.files.isFull ? 1000 : Infinity; left > 0 && steps.length > 0; left--) steps.shift()?.()
   }
@@ -58,7 +58,7 @@ suite('the log in segments', ({ test, beforeEach }) => {
     return isDurable
   }
   const keyOf = (number: number): Buffer => dataKey(toBucket(0), Buffer.from(String(number)))
-  /** As a node does it: the entry, and later the value. */
+  /** Writes as a node does: first the log entry, then the value. */
   const set = (number: number): void => {
     const [entry, payload] = [logKey(toPartitionId(1), toLogIndex(++index)), Buffer.alloc(VALUE_BYTES + 20, index)]
     write(new PutOfParts(entry, [Buffer.from('head'), payload]))
@@ -95,7 +95,7 @@ suite('the log in segments', ({ test, beforeEach }) => {
     )
   })
 
-  test('an open read view keeps the segments of its moment, and no later ones', () => {
+  test('an open read view keeps the segments of its snapshot, and no later ones', () => {
     set(0)
     const [readView, before] = [log.disk.readView(), log.disk.get(keyOf(0))]
     for (let count = 0; count < 500; count++) set(0)
@@ -134,7 +134,7 @@ suite('the log in segments', ({ test, beforeEach }) => {
         steps.push(step)
       },
       { segmentBytes: 128 * 1024, checkpointBytes: 1 }
-    ) // so that the overlay answers no lookup
+    ) // so that no lookup hits the memtable
     const entries = Array.from({ length: 500 }, (_, at) => logKey(toPartitionId(1), toLogIndex(at + 1)))
     for (const entry of entries) write(put(entry, Buffer.alloc(256)))
     write(...entries.map((entry) => remove(entry)))
@@ -241,7 +241,7 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.ok(oldCount() < 5, String(oldCount()))
   })
 
-  test('a disk that was full gets back the space of a small partition, and then rests', () => {
+  test('a disk that was full gets back the space of a small partition, and then is idle', () => {
     const entryKey = (partition: number, at: number): Buffer => logKey(toPartitionId(partition), toLogIndex(at))
     for (let at = 1; at <= 400; at++)
       write(...Array.from({ length: 8 }, (_, number) => put(entryKey(number + 1, at), Buffer.alloc(400))))
@@ -260,7 +260,7 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.is(log.files.counts.writtenBytes, writtenBytes)
   })
 
-  test('writes go on while the database stalls, but only as far as memory and the next start allow', () => {
+  test('writes continue while the database stalls, but only as far as memory and the next start allow', () => {
     for (const sizeBytes of [1000, 100_000]) {
       write()
       log.database.stall(true)
@@ -296,7 +296,7 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.equal([log.files.list(), log.database.size], [[], 0])
   })
 
-  test('files without their database are refused', () => {
+  test('files without their database are rejected', () => {
     set(0)
     log.database.wipe()
     expect.match(thrown(() => log.restart()).message, /belongs to segment 1 is lost/)

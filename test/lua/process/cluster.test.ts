@@ -3,7 +3,7 @@ import { expect, suite } from '../../harness.js'
 import { converse } from '../../server/redis/fixture.js'
 import { RespClient } from '../../server/redis/resp-client.js'
 
-/** It would end after some seconds. */
+/** A script that would run for several seconds. */
 const LONG = 'pcall(function() for _ = 1, 2e9 do end end)'
 
 suite('scripts on three real nodes', ({ test }) => {

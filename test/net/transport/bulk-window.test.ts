@@ -51,7 +51,7 @@ suite('the window for bulk data', ({ test, afterEach }) => {
     expect.ok(rate > 490 && queueMs < 250, `${rate} bytes per ms, ${queueMs} ms`)
   })
 
-  test('grows to its limit on a long and fast link', () => {
+  test('grows to its limit on a high-latency, high-bandwidth link', () => {
     const link = new Link()
     link.run(2000, 100_000, 150)
     const { rate } = link.run(15_000, 100_000, 150)
@@ -119,7 +119,7 @@ suite('the window for bulk data', ({ test, afterEach }) => {
     await until('echoes without markers have reset the stream', () => echoes?.status === 'reset')
   })
 
-  test('has an echo stream that answers markers, and is reset by too many at once', async () => {
+  test('has an echo stream that echoes markers, and is reset by too many at once', async () => {
     const connection = await (await startHostileNode()).connect(addressOf(await startTestNode()))
     const stream = await connection.newStream(ECHO_PROTOCOL)
     let echoes = 0

@@ -22,7 +22,7 @@ async function connect(from: TestNode, to: TestNode): Promise<void> {
   await trustEachOther(from, to)
 }
 
-suite('a cut cable', ({ test, afterEach }) => {
+suite('an isolated node', ({ test, afterEach }) => {
   afterEach(() => stopTestNodes())
 
   test('loses frames, snapshots and handshakes in both directions, and nodes connect again afterwards', async () => {

@@ -52,7 +52,7 @@ suite('transport channels', ({ test, afterEach }) => {
     }
   })
 
-  test('joined frames of different sizes arrive complete and in order', async () => {
+  test('coalesced frames of different sizes arrive complete and in order', async () => {
     const [a, b] = await Promise.all([startTestNode(), startTestNode()])
     await connect(a, b)
     const sizes = [0, 1, 3, 4, 5, 100, 65_503, 65_504, 65_505, 70_000, 0, 300_000, 12, channelTable.kv.frameBytesMax, 7]
@@ -88,7 +88,7 @@ suite('transport channels', ({ test, afterEach }) => {
     expect.ok(heldMb() - before < 120, `memory grew by ${Math.round(heldMb() - before)} MB`)
   })
 
-  test('a frame that is longer than its channel allows is a bug in the caller, and is refused at once', async () => {
+  test('a frame that is longer than its channel allows is a bug in the caller, and is rejected at once', async () => {
     const [a, b] = await Promise.all([startTestNode(), startTestNode()])
     const long = Buffer.alloc(channelTable.membership.frameBytesMax + 1)
     expect.throws(() => {

@@ -77,7 +77,7 @@ suite('transport dialling', ({ test, afterEach }) => {
     await until('the frame', () => framesOf(b).includes('waiting'))
   })
 
-  test("addresses that do not answer delay no working one, whether it is the same peer's or another's", async () => {
+  test("unresponsive addresses delay no working one, whether it is the same peer's or another's", async () => {
     const { server, port } = await listen()
     try {
       const silent = `/ip4/127.0.0.1/tcp/${port}` as Multiaddr
@@ -136,7 +136,7 @@ suite('transport dialling', ({ test, afterEach }) => {
     expect.is(a.transport.counters().framesDropped, 1)
   })
 
-  test('an address is dialled with and without the peer id, and each dial is answered', async () => {
+  test('an address is dialled with and without the peer id, and each dial gets a result', async () => {
     const [a, b, c] = await Promise.all([startTestNode(), startTestNode(), startTestNode()])
     a.transport.dial(bare(addressOf(b)))
     a.transport.dial(addressOf(c))
@@ -331,7 +331,7 @@ suite('transport secret', ({ test, afterEach }) => {
     expect.is(from.of('peer-connected').length + to.of('peer-connected').length, 0)
   }
 
-  test('a node with another secret is refused and gets the reason, whichever of the two has the secret', async () => {
+  test('a node with another secret is rejected and gets the reason, whichever of the two has the secret', async () => {
     const [open, secret, other] = await Promise.all([
       startTestNode(),
       startTestNode({ secret: 'one' }),

@@ -129,7 +129,7 @@ suite('transport frames', ({ test }) => {
     expect.equal(frames, ['next'])
   })
 
-  test('the longest allowed frame is accepted, and one more byte is refused when the length is read', () => {
+  test('the longest allowed frame is accepted, and one more byte is rejected when the length is read', () => {
     expect.is(decode([framed(Buffer.alloc(100))], 100)[0]?.length, 100)
     expect.throws(
       () => decode([framed(Buffer.alloc(101)).subarray(0, 4)], 100),
@@ -168,7 +168,7 @@ suite('transport frames', ({ test }) => {
     }
   })
 
-  test('a queue returns its frames in order, joined into pieces of limited size', () => {
+  test('a queue returns its frames in order, coalesced into chunks of limited size', () => {
     for (let seed = 0; seed < 200; seed++) {
       const prng = new Prng(`queue-${seed}`)
       const queue = new FrameQueue()
@@ -209,7 +209,7 @@ suite('transport frames', ({ test }) => {
     }
   })
 
-  test('many small frames are sent in one piece, and a long one in slices', () => {
+  test('many small frames are sent in one chunk, and a long one in slices', () => {
     const queue = new FrameQueue()
     for (let i = 0; i < 100; i++) queue.push(Buffer.alloc(6))
     expect.is(queue.take(1000).length, 1000)

@@ -16,7 +16,7 @@ suite('a host name', ({ test, after }) => {
     await stopTestNodes()
   })
 
-  test('that now stands for another machine is dialled again, although the node that answered before is still connected', async () => {
+  test('that now resolves to another machine is dialled again, although the node that responded before is still connected', async () => {
     const node = await startTestNode()
     const first = await startTestNode({ listen: ['/ip4/127.0.0.2/tcp/0'] })
     const port = addressOf(first).split('/')[4] as string

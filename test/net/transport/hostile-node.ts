@@ -60,7 +60,7 @@ export async function stopHostileNodes(): Promise<void> {
   )
 }
 
-/** Sends a `HopMessage` of circuit relay v2. @returns its stream, if the answer ends with the status OK */
+/** Sends a `HopMessage` of circuit relay v2. @returns its stream, if the response ends with the status OK */
 async function askRelay(relay: Connection, request: Uint8Array): Promise<Stream | undefined> {
   try {
     const messages = lpStream(await relay.newStream(HOP_PROTOCOL))

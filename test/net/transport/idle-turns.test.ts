@@ -56,13 +56,13 @@ suite('background work', ({ test }) => {
     expect.is(loop.isAwaited, false, 'the loop is not observed while no work is waiting')
   })
 
-  test('continues with one piece per turn, in the order of the requests', async () => {
+  test('continues with one task per turn, in the order of the requests', async () => {
     const { loop, done, wait } = start()
     for (const name of ['a', 'b', 'c']) wait(name)
     await loop.turn(0.01)
     await loop.turn(0.01)
     expect.equal(done, ['a'])
-    await loop.turn(2) // the work of a
+    await loop.turn(2) // task `a` runs in this turn
     expect.equal(done, ['a'])
     await loop.turn(0.01)
     await loop.turn(0.01)

@@ -80,7 +80,7 @@ export class Link {
     this.#server = undefined
   }
 
-  /** Drops all data without notice: existing connections stay open, and new ones get no answer. */
+  /** Drops all data without notice: existing connections stay open, and new ones get no response. */
   swallow(): void {
     this.#swallows = true
     for (const pipe of this.#pipes) pipe.stop()

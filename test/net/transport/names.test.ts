@@ -6,7 +6,7 @@ import { createIdentity } from '../../../src/net/transport/identity.js'
 import { SOURCE_ADDRESSES_MAX } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 
-/** A name server with these records. The name `down` gets no answer. */
+/** A name server with these records. The name `down` gets no response. */
 function serviceOf(recordsOf: (name: string) => string[] | undefined): NameService {
   const ask = async (name: string): Promise<string[]> => {
     const records = recordsOf(name)
@@ -33,7 +33,7 @@ suite('resolving a name', ({ test }) => {
     expect.equal(await resolveName('/dns4/new/tcp/1', service), { multiaddrs: [], error: undefined })
   })
 
-  test('follows TXT records, skips those of no use, and tells if a part got no answer', async () => {
+  test('follows TXT records, skips those of no use, and tells if a part got no response', async () => {
     const { peer } = await createIdentity()
     const records: Record<string, string[]> = {
       '_dnsaddr.all': ['v=spf1', 'dnsaddr=?', 'dnsaddr=/ip4/10.0.0.9/udp/1/quic-v1', 'dnsaddr=/dnsaddr/west'],
@@ -62,7 +62,7 @@ suite('resolving a name', ({ test }) => {
     expect.equal([(await resolveName('/dnsaddr/n', service)).multiaddrs.length, count], [SOURCE_ADDRESSES_MAX, 32])
   })
 
-  test('takes one thread, however many ask while the system is slow', async () => {
+  test('takes one thread, however many lookups start while the system is slow', async () => {
     const { lookup } = dns
     const waiting: Array<(error: null, found: unknown[]) => void> = []
     Object.assign(dns, { lookup: (_name: string, _options: unknown, done: (typeof waiting)[0]) => waiting.push(done) })

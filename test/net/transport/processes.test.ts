@@ -12,7 +12,7 @@ import { peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { until } from './transport-helpers.js'
 
-/** A connection on which every ping is answered. */
+/** A fake connection that responds to every ping. */
 class Answering extends EventTarget {
   readonly status = 'open'
   newStream(): Promise<EventTarget> {

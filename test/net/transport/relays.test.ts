@@ -101,7 +101,7 @@ suite('relays', ({ test, afterEach }) => {
     await reach(b, a)
   })
 
-  test('replace each other, come back after a restart, and their death is no refusal by the peer', async () => {
+  test('replace each other, come back after a restart, and their death does not count as a connection refused by the peer', async () => {
     const { privateKey } = await createIdentity()
     const [first, second] = await Promise.all([start({ privateKey }), start()])
     const [a, b] = await hiddenPair([first, second])
@@ -127,7 +127,7 @@ suite('relays', ({ test, afterEach }) => {
     await reach(a, b)
   })
 
-  test('give way to a direct connection, and no frame is lost or overtaken', async () => {
+  test('give way to a direct connection, and no frame is lost or reordered', async () => {
     const relay = await start()
     const [a, b] = await hiddenPair([relay], { listen: ['/ip4/127.0.0.1/tcp/0'] }, { listen: ['/ip4/127.0.0.1/tcp/0'] })
     a.transport.setAddresses(b.peer, ['/ip4/127.0.0.1/tcp/1' as Multiaddr])

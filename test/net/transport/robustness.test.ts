@@ -239,7 +239,7 @@ suite('transport robustness', ({ test, afterEach }) => {
     expect.ok(dials <= 6, `${dials} dials`)
   })
 
-  test('a peer that answers on a one-way stream loses it', async () => {
+  test('a peer that writes back on a one-way stream loses it', async () => {
     const node = await startTestNode()
     const hostile = await startHostileNode({
       [KV]: (stream) => {

@@ -34,7 +34,7 @@ suite('signatures', ({ test }) => {
     expect.ok(signatures.verify(peer, statement, await privateKey.sign(statement)))
   })
 
-  test('are refused without an error if the identity or the signature is invalid', async () => {
+  test('are rejected without an error if the identity or the signature is invalid', async () => {
     const { privateKey, peer } = await createIdentity()
     const signatures = createSignatures(privateKey)
     const signature = signatures.sign(statement)

@@ -186,7 +186,7 @@ suite('transport snapshots', ({ test, afterEach }) => {
     )
   })
 
-  test('if a receiver gives up, the sender gets the reason, and the source is closed', async () => {
+  test('if a receiver aborts, the sender gets the reason, and the source is closed', async () => {
     const [a, b] = await pair()
     let ended = false
     const endless = (async function* () {

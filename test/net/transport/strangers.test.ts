@@ -14,7 +14,7 @@ import { addressOf, connect, pause, startTestNode, stopTestNodes, until } from '
 
 const STRANGERS = 40
 
-/** It announces an address, as a provider must, but cannot be dialled. */
+/** Creates a DHT node that announces an address, as a provider must, but cannot be dialled. */
 const createDhtNode = async (): Promise<Node> =>
   createNode({
     privateKey: (await createIdentity()).privateKey,

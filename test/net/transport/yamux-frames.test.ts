@@ -134,7 +134,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
     expect.is(connection.status, 'aborted')
   })
 
-  test('a peer that keeps asking, but does not read the answers, loses its connection', async () => {
+  test('a peer that keeps sending requests, but does not read the responses, loses its connection', async () => {
     const { connection } = await full()
     const ping = frame(TYPE.ping, FLAG.syn, 0, 7)
     for (let i = 0; i < FRAMES_WHILE_FULL_MAX; i++) connection.onData(ping)
@@ -172,7 +172,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
     expect.equal([one.status, connection.status], ['aborted', 'open'])
   })
 
-  test('noise gets whole lines and messages, however they are cut', async () => {
+  test('noise gets complete lines and messages, however they are split', async () => {
     const units = ['\x13/multistream/1.0.0\n', '\x0b/tls/1.0.0\n', '\x07/noise\n']
     units.push(`\x00\x10${'a'.repeat(16)}`, `\x01\x01${'b'.repeat(257)}`)
     const all = Buffer.from(units.join(''))
@@ -190,7 +190,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
     }
   })
 
-  test('frames are recognised across chunks, and a long one is refused only if it carries data', () => {
+  test('frames are recognised across chunks, and a long one is rejected only if it carries data', () => {
     const frames = [
       data(1, 'one'),
       update(1, 0xffffffff),

@@ -129,7 +129,7 @@ suite('a connection with another libp2p program', ({ test, afterEach }) => {
     await until('the frame has arrived', () => receivedBytes === 1_000_000)
   })
 
-  test('whole and partial messages that arrive together with the handshake are not lost', async () => {
+  test('complete and partial messages that arrive together with the handshake are not lost', async () => {
     const ping = (id: number): Buffer => header(TYPE.ping, FLAG.syn, 0, id)
     const node = await startTestNode()
     for (const size of [0, 100_000]) {
@@ -184,7 +184,7 @@ suite('a connection with another libp2p program', ({ test, afterEach }) => {
     await until('it is closed', isClosed)
   })
 
-  test('streams beyond the limit are refused until another one has ended', async () => {
+  test('streams beyond the limit are rejected until another one has ended', async () => {
     const { raw, headers } = await connectRaw(await startTestNode())
     const open = (index: number): Buffer => header(TYPE.windowUpdate, FLAG.syn, 2 * index + 1)
     raw.send(

@@ -38,7 +38,7 @@ export async function subscribe(
   return client
 }
 
-/** @returns the answer, once there is one */
+/** @returns an array that receives the result when it arrives */
 export function publish(node: VirtualNode, text: string, sizeBytes = 8): PublishAnswer[] {
   const answers: PublishAnswer[] = []
   const payload = Buffer.alloc(sizeBytes, ' ')

@@ -134,7 +134,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     expect.equal([answers, client.got, confirmed], [reached(1), ['kept'], [0, 0, 1]])
   })
 
-  test('lets a frozen node hold publishers back for seconds only, with or without copies', async () => {
+  test('lets a frozen node hold publishers back for seconds only, with or without replicas', async () => {
     for (const hasCopies of [true, false]) {
       const world = await grown('held', 'abc', 1)
       const node = hasCopies ? world.node('b') : await guestOf(world, 'guest-x')
@@ -167,7 +167,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     expect.equal([stuck.got, healthy.got], [numbers(4), [...numbers(4), ...numbers(4), 'next']])
   })
 
-  test('links a member without copies that no other member lists', async () => {
+  test('links a member without replicas that no other member lists', async () => {
     const world = await grown('own guest', 'a', 1)
     const client = await subscribe(world, world.node('a'))
     const guest = await guestOf(world, 'guest-x')
@@ -177,7 +177,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     expect.equal(client.got, ['one'])
   })
 
-  test('lets members without copies reach each other, also after any member has crashed', async () => {
+  test('lets members without replicas reach each other, also after any member has crashed', async () => {
     const world = await grown('guests', 'abc', 1)
     const [x, y] = [await guestOf(world, 'guest-x'), await guestOf(world, 'guest-y')]
     const client = await subscribe(world, x)
@@ -197,7 +197,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     await expectClean(world, [y, ...nodesOf(world)])
   })
 
-  test('gives nothing to a subscriber whose rights have ended, and nothing that is newer than the map', async () => {
+  test('gives nothing to a subscriber whose permissions were invalidated, and nothing that is newer than the map', async () => {
     const world = await grown('rights', 'abc', 1)
     const [a, b] = nodesOf(world)
     let lapse: KvErrorDetail | undefined

@@ -154,7 +154,7 @@ suite('gaps in subscriptions', ({ test }) => {
     expect.equal(client.got, ['gap', 'x', 'gap'])
   })
 
-  test('follow a member without copies that has published and left before it was linked', async () => {
+  test('follow a member without replicas that has published and left before it was linked', async () => {
     const world = await grown('brief', 'abc', 1)
     const x = await guestOf(world, 'guest-x')
     const client = await subscribe(world, x)

@@ -17,7 +17,7 @@ function problemOf(pubsub: PubSubApi, topics: readonly Topic[]): string {
 }
 
 suite('the limits of publish/subscribe', ({ test }) => {
-  test('refuse a subscription as a whole, and say why', () => {
+  test('reject a subscription as a whole, and say why', () => {
     const table: Array<[Topic[], RegExp]> = [
       [topicsOf('channel', 2, (index) => 'x'.repeat(1024 + index)), /1025 bytes; at most 1024/],
       [topicsOf('shard', 50_001, String), /one subscriber may have at most 50000/],
@@ -43,7 +43,7 @@ suite('the limits of publish/subscribe', ({ test }) => {
     )
   })
 
-  test('refuse a payload above 1 MiB', () => {
+  test('reject a payload above 1 MiB', () => {
     const kinds: string[] = []
     for (const size of [2 ** 20, 2 ** 20 + 1]) {
       const publication = { kind: 'channel', channel: Buffer.from('c'), payload: Buffer.alloc(size) } as const

@@ -23,7 +23,7 @@ function flip(world: World, names: string, key = 'x'): void {
   for (const name of names) expect.ok(world.node(name).disk.corrupt(recordOn(world, name, key).key, 50))
 }
 
-/** Leaves neither the checksum nor the bytes. */
+/** Overwrites the record of key `x` with zeros, including its checksum. */
 async function zero(world: World, name: string): Promise<void> {
   const { key, value } = recordOn(world, name, 'x')
   world.node(name).disk.write([{ kind: 'put', key, value: Buffer.alloc(value.length) }], () => {})
@@ -56,7 +56,7 @@ suite('a damaged record with a good copy', ({ test }) => {
     expect.is(nodeWith(world, 'master'), master)
   })
 
-  test('lets a slave that has stopped at it go on from its own disk', async () => {
+  test('lets a slave that has stopped at it continue from its own disk', async () => {
     const world = await filled('abc', 2000)
     const slave = nodeWith(world, 'slave')
     flip(world, slave)
@@ -116,7 +116,7 @@ suite('a record without a good copy', ({ test }) => {
       const cursor = at.kind === 'failed' && at.detail.code === 'value_lost' ? at.detail.cursor : undefined
       expect.equal([before, at, await scan(world, true, cursor)].map(keysOf), ['w', 'value_lost', 'y'])
       expect.is((await world.set('a', 'x', 'new')).kind, 'set')
-      flip(world, names, 'y') // which nothing has read
+      flip(world, names, 'y') // damage that no read has detected
       expect.is((await world.set('a', 'y', 'new', 20_000)).kind, 'set')
       flip(world, names, 'w')
       expect.is((await transact(world, 'a', [{ op: 'delete', key: Buffer.from('w') }])).kind, 'committed')

@@ -16,7 +16,7 @@ import {
   valueOn
 } from './scrub-world.js'
 
-suite('a scrub that is asked for', ({ test }) => {
+suite('a scrub that is requested', ({ test }) => {
   test('repairs a damaged value by itself, and compares its bucket afterwards', async () => {
     const world = await filled('abc')
     world.node('b').disk.corrupt(recordOn(world, 'b', 'x').key, 70)
@@ -85,7 +85,7 @@ suite('a scrub that is asked for', ({ test }) => {
     ['master', 'evil'],
     ['slave', undefined]
   ] as const) {
-    test(`refills a ${role} that has ${value === undefined ? 'lost a key' : 'another value'}`, async () => {
+    test(`resyncs a ${role} that has ${value === undefined ? 'lost a key' : 'another value'}`, async () => {
       const world = await filled('abc')
       const name = nodeWith(world, role)
       await forge(world, name, 'x', value)
@@ -94,7 +94,7 @@ suite('a scrub that is asked for', ({ test }) => {
     })
   }
 
-  test('refills a slave only from a master that is right in all buckets', async () => {
+  test('resyncs a slave only from a master that is right in all buckets', async () => {
     const world = await filled('abc')
     await forge(world, nodeWith(world, 'master'), 'x', 'evil')
     await forge(world, nodeWith(world, 'slave'), 'y', 'evil')

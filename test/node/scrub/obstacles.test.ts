@@ -5,7 +5,7 @@ import { valueAt } from '../store-world.js'
 import { filled, findingsOf, forge, integrityOf, KEYS, nodeWith, recordOn, scrub, valueOn } from './scrub-world.js'
 
 suite('the background scrub', ({ test }) => {
-  test('comes round on a node that restarts more often than its period', async () => {
+  test('completes a cycle on a node that restarts more often than its period', async () => {
     const world = await filled('a', 30_000)
     expect.is(integrityOf(world, 'a').readBytes, 0, 'a new copy is not due')
     world.node('a').disk.corrupt(recordOn(world, 'a', 'x').key, 70)
@@ -17,7 +17,7 @@ suite('the background scrub', ({ test }) => {
     expect.is(integrityOf(world, 'a').found, 1)
   })
 
-  test('goes on while a slave is down, and compares that one when it is back', async () => {
+  test('continues while a slave is down, and compares that one when it is back', async () => {
     const world = await filled('abc', 10_000)
     world.crash('c')
     await forge(world, 'c', 'x', 'evil')
@@ -29,7 +29,7 @@ suite('the background scrub', ({ test }) => {
     expect.is(valueOn(world, 'c', 'x'), 'good')
   })
 
-  test('keeps a master that is outvoted from refilling a slave', async () => {
+  test('keeps a master that is outvoted from resyncing a slave', async () => {
     const world = await filled('abc', 10_000)
     const [master, slave] = [nodeWith(world, 'master'), nodeWith(world, 'slave')]
     const [other = ''] = [...'abc'].filter((name) => name !== master && name !== slave)
@@ -64,16 +64,16 @@ suite('the background scrub', ({ test }) => {
   })
 })
 
-suite('a scrub that is asked for', ({ test }) => {
+suite('a scrub that is requested', ({ test }) => {
   test('does not end before the only good copy of a value was compared with the repaired ones', async () => {
     const world = await filled('abc')
-    // Many keys, so that the last pass has one, after which no other work is left.
+    // Uses many keys, so that one falls into the last scrub pass, after which no other work is left.
     const keys = Array.from({ length: 16 }, (_, at) => `key ${at}`)
     for (const key of keys) await world.set('a', key, 'good')
     await world.run(1500)
     for (const key of keys) for (const name of 'ab') world.node(name).disk.corrupt(recordOn(world, name, key).key, 70)
     for (const { disk } of world.running()) disk.flushFactor = 200 // so that the second comparison takes a while
-    // The members answer at different moments, so each answer has to hold by itself.
+    // The members respond at different times, so each response must be correct by itself.
     const members = await scrub(world, undefined, (answers) => {
       for (const { name, progress } of answers)
         if (progress?.leftCount === 0) expect.is(progress.uncomparedCount, 0, name)
@@ -83,7 +83,7 @@ suite('a scrub that is asked for', ({ test }) => {
     for (const { progress } of members) expect.is(progress?.uncomparedCount, 0)
   })
 
-  test('overwrites nothing if each copy is wrong in another bucket', async () => {
+  test('overwrites nothing if each replica is wrong in another bucket', async () => {
     const world = await filled('abc')
     for (const [at, key] of KEYS.entries()) await forge(world, 'abc'.charAt(at), key, 'evil')
     expect.equal(findingsOf(await scrub(world)), ['a differing open', 'b differing open', 'c differing open'])

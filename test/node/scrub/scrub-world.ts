@@ -53,8 +53,8 @@ export const nodeWith = (world: World, role: 'master' | 'slave'): string =>
 
 /**
  * Does what `gokeydb scrub` does.
- * @param meanwhile called after the first answer
- * @param watch gets every answer, and they are asked for without a pause
+ * @param meanwhile called after the first response
+ * @param watch gets every response, and makes the polling continuous
  */
 export async function scrub(
   world: World,

@@ -10,7 +10,8 @@ import { expect, suite } from '../../harness.js'
 const SPECIAL: Readonly<Record<string, string>> = { '-': NO_VOTE, '!': MISCOUNTED }
 
 /**
- * A word for each member, with a letter for each bucket. `-` is no vote, `!` a wrong count, and `?` a silent member.
+ * Parses votes: a word for each member, with a letter for each bucket. `-` is no vote, `!` a wrong count, and `?` a
+ * silent member.
  */
 const votesOf = (text: string): Votes =>
   new Map(

@@ -143,7 +143,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
     expect.is((await run('check', urlOf(6))).code, 1)
   })
 
-  test('top has gone on with another node, and restores the terminal after q and after a signal', async () => {
+  test('top has failed over to another node, and restores the terminal after q and after a signal', async () => {
     if (top === undefined) return skipped('script from util-linux is not installed')
     await top.shows(`as seen by node${second}`)
     top.press('q')

@@ -1,6 +1,6 @@
 /**
  * Turns messages with the options of `options.proto` into TypeScript: a type, and a table for `table-codec.ts`. protons
- * cannot take its place (`docs/internals/measured.md`, "Protobuf by hand").
+ * cannot take its place (`docs/internals/measurements.md`, "Protobuf codecs").
  */
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
@@ -20,7 +20,7 @@ interface Group {
   readonly absent?: string
 }
 
-/** What a declaration needs to know about the others. */
+/** Schema-wide information that is needed to generate one declaration. */
 interface Context {
   /** The names that `protocols/types` exports. */
   readonly sharedTypes: ReadonlySet<string>
@@ -63,7 +63,7 @@ function pathOf(field: Field): { readonly group: string | undefined; readonly na
   return { group, name }
 }
 
-/** A message has `kind` as a property of its own if it is used as that kind only. */
+/** The `kind` property of a message whose only use is as one variant of a union; otherwise undefined. */
 function ownKind(type: ReflectionObject | null, { fields }: Context): string | undefined {
   const [use, ...others] = fields.filter((field) => field.resolvedType === type)
   if (use === undefined || others.length > 0 || !isVariant(use) || option(use, 'path') !== undefined) return undefined
@@ -117,7 +117,9 @@ function row(field: Field): string {
   })
 }
 
-/** The message's interface, that of its fields as they are sent if that differs, and those of its groups. */
+/**
+ * Generates a message's interface, the interface of its wire fields if that differs, and the interfaces of its groups.
+ */
 function interfaces(type: Type, context: Context): string {
   const kind = ownKind(type, context)
   const groups = groupsOf(type)
@@ -212,7 +214,7 @@ const messagesIn = (namespace: Namespace): Type[] =>
     each instanceof protobuf.Type ? each : each instanceof protobuf.Namespace ? messagesIn(each) : []
   )
 
-/** protobufjs takes any option, so a misspelled limit would be no limit. */
+/** Validates option names. protobufjs accepts any option, so a misspelled limit would be ignored. */
 function checkOptions(type: Type, { sharedTypes }: Context): void {
   const declarations = readFileSync('protocols/options.proto', 'utf8')
   for (const each of [type, ...type.fieldsArray]) {
@@ -230,7 +232,10 @@ function checkOptions(type: Type, { sharedTypes }: Context): void {
   }
 }
 
-/** The messages with the option `generate`, the subsets, and all that they contain: each after what it contains. */
+/**
+ * The declarations of the messages with the option `generate`, the subsets, and all types that they contain, with
+ * dependencies first.
+ */
 export function declarationsOf(root: Root, sharedTypes: ReadonlySet<string>): Declaration[] {
   const messages = messagesIn(root)
   const context = { sharedTypes, fields: messages.flatMap((type) => type.fieldsArray) }
@@ -244,7 +249,7 @@ export function declarationsOf(root: Root, sharedTypes: ReadonlySet<string>): De
       return
     }
     const fields = type.fieldsArray.filter((field) => subset === undefined || option(field, 'subset') === subset)
-    if (subset !== undefined && fields.length === 0) return // its codec is written by hand
+    if (subset !== undefined && fields.length === 0) return // this message has a hand-written codec
     checkOptions(type, context)
     for (const field of fields) if (field.resolvedType !== null) add(field.resolvedType, option(field, 'as'))
     const comment = subset === undefined ? type.comment : `Some kinds of \`${type.name}\`.`

@@ -7,12 +7,15 @@ import { expect, suite } from '../../harness.js'
 const ADMIN = { isAdmin: true, read: [], write: [], databases: [] }
 const REVOKED = { code: 'unauthorized', reason: 'revoked' } as const
 const NAMES = Object.keys(CALLS) as CallName[]
-/** Written out, so that opening another call to every client is a decision that shows in a review. */
+/**
+ * The calls that every client may make. They are listed explicitly, so that opening another call to every client is a
+ * decision that shows in a review.
+ */
 const OPEN = ['plan', 'settings', 'watchMap', 'surveyMembers', 'surveyPartitions', 'surveyMasters', 'activity']
 
 /**
  * Makes a call with nothing but options, which is all that the layers in front of the node read.
- * @returns its answers
+ * @returns its responses
  */
 function make(api: NodeApi, name: CallName, options: object = {}): unknown[] {
   const answers: unknown[] = []
@@ -30,7 +33,7 @@ function guarded(principal: Principal): { api: NodeApi; reached: Map<unknown, Ca
 }
 
 suite('the table of calls', ({ test }) => {
-  test('a reader and a revoked administrator reach only the open calls, and get one refusal from each other one', () => {
+  test('a reader and a revoked administrator reach only the open calls, and get one rejection from each other one', () => {
     const reader = new Principal('web', { ...ADMIN, isAdmin: false, read: ['*'] })
     for (const principal of [reader, new Principal('web', ADMIN, () => REVOKED)]) {
       const { api, reached } = guarded(principal)
@@ -52,7 +55,7 @@ suite('the table of calls', ({ test }) => {
     expect.equal(charged, [1])
   })
 
-  test('a node that is starting answers every call once, and every report', () => {
+  test('a node that is starting responds to every call once, and every report', () => {
     const api = lateApi(() => undefined)
     for (const name of NAMES) expect.equal(make(api, name), [CALLS[name].refusal(STARTING)], name)
     for (const [name, row] of Object.entries(REPORTS))

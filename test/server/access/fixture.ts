@@ -1,6 +1,6 @@
 /**
- * Both front ends in this process, before a real node with a simulated disk and clock. The test decides which tokens
- * exist, and everybody needs one.
+ * Both front ends in this process, in front of a real node with a simulated disk and clock. The test decides which
+ * tokens exist, and every client needs one.
  */
 import { Gate, Limits, newSecret } from '../../../src/server/access/index.js'
 import type { ClientQuota, GateOptions } from '../../../src/server/access/index.js'
@@ -41,7 +41,7 @@ interface Options {
   readonly node?: GatedNode
   readonly gate?: Pick<GateOptions, 'timeMs' | 'verify'>
   readonly middleware?: readonly Middleware[]
-  /** For the two servers. */
+  /** The logger of both servers. */
   readonly log?: Logger
 }
 

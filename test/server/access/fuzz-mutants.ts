@@ -122,7 +122,7 @@ const WORD = /[\w.-]+/g
 const JSON_VALUE = /"[^"]*"|[\w.-]+|\[[^[\]]*\]|\{[^{}]*\}/g
 
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
-/** Small enough to be repeated. */
+/** Truncates a command so that it is small enough to be repeated. */
 const shortened = (words: readonly string[]): string[] => words.slice(0, 9).map((word) => word.slice(0, 99))
 const escaped = (text: string): string =>
   text.replace(/[^\w.-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
@@ -166,7 +166,7 @@ export class Mutator {
     return items[this.#prng.below(items.length)] as Item
   }
 
-  /** @param other lends its fields, headers and bytes */
+  /** @param other a second sample, from which fields, headers and bytes are spliced in */
   http(sample: HttpSample, other: HttpSample): Buffer {
     const form = this.pick(HTTP_FORMS)
     if (this.#prng.chance(1, 6)) return mutate(this.#prng, httpBytes(sample, form), httpBytes(other, form))
@@ -175,7 +175,7 @@ export class Mutator {
     return httpBytes(mutant, form)
   }
 
-  /** @param other lends its words and bytes, and may follow */
+  /** @param other a second sample, from which words and bytes are spliced in. It may also be appended */
   redis(sample: Commands, other: Commands, token: string): Buffer {
     const form = this.pick(REDIS_FORMS)
     if (this.#prng.chance(1, 6)) return mutate(this.#prng, redisBytes(sample, form, token), encoded(...other))
@@ -270,7 +270,7 @@ export class Mutator {
   }
 
   #changed(old: string): string {
-    // A long run with an end that does not fit makes a careless regular expression try every way to divide it.
+    // A long run with a mismatching end triggers catastrophic backtracking in a careless regular expression.
     if (this.#prng.chance(1, 30))
       return (
         this.pick(['a', '1', ' ']).repeat(this.#prng.chance(1, 8) ? VALUE_BYTES_MAX : 7000) + this.pick(['', 'a"b'])

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 
 export interface HttpSample {
-  /** The status of the answer, as long as the sample is not mutated. */
+  /** The status of the response, as long as the sample is not mutated. */
   readonly status: number
   readonly method: string
   readonly target: string
@@ -36,7 +36,10 @@ export function http(
 const multipart = (...parts: string[]): string =>
   `${parts.map((part) => `--B\r\nContent-Disposition: form-data; ${part}\r\n`).join('')}--B--\r\n`
 
-/** The values that only the node can make: the request that asks for each, and where the answer has it. */
+/**
+ * Values that only the node can issue: for each, the request that obtains it and the pattern that extracts it from the
+ * response.
+ */
 export const ISSUED: Readonly<Record<string, readonly [HttpSample, RegExp]>> = {
   revision: [http(200, 'GET /get?key=k'), /ETag: "(\d+)"/],
   cursor: [http(200, 'GET /v1/kv?limit=1'), /"cursor":"(.+?)"/],
@@ -45,7 +48,7 @@ export const ISSUED: Readonly<Record<string, readonly [HttpSample, RegExp]>> = {
   export: [http(200, 'POST /v1/exports'), /"id":"(.+?)"/]
 }
 
-/** Comes before each sample, so that it finds the keys that it expects. */
+/** Sent before each sample, to create the keys that the sample expects. */
 export const PREPARATION =
   'FLUSHALL; MSET s3232 1 k 1 n 7 {t}a a {t}b b; SET e 1 EX 1000; SELECT 1; MSET k 1 n 7 {t}a a {t}b b; SET e 1 EX 1000'
 
@@ -217,16 +220,16 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'DELETE /v1/tokens?name=web'),
   http(201, 'POST /v1/invites', [], { ttl: 60, timeout: 900 }),
   http(200, 'DELETE /v1/invites?required=false'),
-  http(409, 'POST /v1/cluster/recover?timeout=90', [FORM], 'lost=b,c'), // not with a token
+  http(409, 'POST /v1/cluster/recover?timeout=90', [FORM], 'lost=b,c'), // not possible with a token
   http(409, 'POST /v1/cluster/cancel?timeout=900'), // there is no plan
   http(200, 'POST /v1/cluster/scrub?run=1'),
   http(200, 'POST /v1/cluster/stay', [], { member: 'c' }),
-  http(409, 'POST /v1/cluster/leave?member=c'), // all three are needed
+  http(409, 'POST /v1/cluster/leave?member=c'), // all three members are needed
   http(200, `POST /v1/cluster/revoke?member=12D3KooW${'a'.repeat(44)}&force=false`),
   http(200, 'POST /v1/cluster/scale?partitions=8')
 ]
 
-/** Without spaces, which divide the words of a sample. */
+/** The script has no spaces, because spaces separate the words of a sample. */
 const SCRIPT = "return{redis.call('get',KEYS[1]),redis.call('ping')}"
 const SUM = createHash('sha1').update(SCRIPT).digest('hex')
 

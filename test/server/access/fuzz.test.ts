@@ -26,23 +26,26 @@ import type { HttpSample } from './fuzz-samples.js'
 
 const FIRST_SEED = Number(process.env['FUZZ_SEED'] ?? 1)
 const ROUND_COUNT = Number(process.env['FUZZ_ROUNDS'] ?? 1)
-/** For each sample and round. An HTTP sample gets as many again for a query, and twice as many for a body. */
+/**
+ * The number of mutants per sample and round. An HTTP sample gets as many again for a query, and twice as many for a
+ * body.
+ */
 const MUTANT_COUNT = 20
-/** After this many turns of the event loop, the node has read the first piece of a request. */
+/** After this many turns of the event loop, the node has read the first chunk of a request. */
 const CUT_TURNS = 3
 /**
- * A client that has no answer after this many turns says that it will send no more. Incomplete requests then have to
- * end.
+ * A client without a response after this many turns half-closes its connection. The node must then end incomplete
+ * requests.
  */
 const PATIENCE_TURNS = 20
-/** Long enough for any machine: it only ends a request that hangs. */
+/** The timeout after which a request counts as hung. Long enough for any machine. */
 const HANG_MS = 30_000
 const INTERNAL_ERROR = /HTTP\/1\.1 500 |"code":"internal"|an internal error: /
 const TOKENS = { admin: `gkdb_${'a'.repeat(43)}`, limited: `gkdb_${'l'.repeat(43)}` }
 
 const shown = (text: string): string =>
   JSON.stringify(text.replace(/(.)\1{99,}/gs, (run, byte: string) => `<${run.length} times ${byte}>`).slice(0, 3000))
-/** Of the last answer. */
+/** The status code of the last response. */
 const statusOf = (answers: string): number => Number([...answers.matchAll(/HTTP\/1\.1 (\d+) /g)].at(-1)?.[1])
 
 /** The node of one round, as its clients see it. */
@@ -100,7 +103,7 @@ class Target {
     )
   }
 
-  /** Sends a request that is complete, and waits for its answer. */
+  /** Sends a request that is complete, and waits for its response. */
   async ask(bytes: Buffer): Promise<string> {
     return await this.send(bytes, bytes.length, Infinity)
   }
@@ -124,7 +127,7 @@ class Target {
     ) as Sample
   }
 
-  /** As the router itself lists them. */
+  /** The methods that the router reports as allowed for a target. */
   async methodsOf(target: string): Promise<string[]> {
     return (
       /Allow: (.*)/
@@ -146,7 +149,7 @@ async function withTarget(seed: number, body: (target: Target) => Promise<void>)
   const node = new GatedNode(
     await grown(`fuzz ${seed}`, 'abc', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1, log: () => log })
   )
-  node.advance(2000) // until it takes every kind of request
+  node.advance(2000) // until the node accepts every kind of request
   const signatures = node.world.signaturesOf('a')
   const signedAtMs = node.timeMs()
   const options = {
@@ -176,7 +179,7 @@ async function withTarget(seed: number, body: (target: Target) => Promise<void>)
   process.on('uncaughtException', onUncaught)
   try {
     await withGuarded(options, async (guarded) => {
-      // Of fixed secrets, so that a seed has the same bytes.
+      // The secrets are fixed, so that a seed always produces the same bytes.
       const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex')
       guarded.grant('admin', { hash: hashOf(TOKENS.admin), isAdmin: true })
       guarded.grant('limited', { hash: hashOf(TOKENS.limited), read: ['k*', 'n'], write: ['k*'], databases: [0, 1] })

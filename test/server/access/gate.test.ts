@@ -33,7 +33,9 @@ const WEB: MapToken = {
   databases: []
 }
 
-/** A gate, with what a test changes. `who` gives the principal's name, or the code of the refusal. */
+/**
+ * Creates an authenticator whose state the test can change. `who` returns the principal's name or the rejection's code.
+ */
 function gateOf(options: GateOptions = {}): {
   list: AccessList | undefined
   nowMs: number
@@ -49,7 +51,7 @@ function gateOf(options: GateOptions = {}): {
   return Object.assign(state, { gate, who })
 }
 
-suite('who a client is', ({ test }) => {
+suite('client authentication', ({ test }) => {
   test('only the loopback addresses and the address that was connected to are this machine', () => {
     const local = ['127.0.0.1', '127.9.9.9', '::1', '::ffff:127.0.0.1', '10.0.0.1']
     expect.equal(
@@ -81,7 +83,7 @@ suite('who a client is', ({ test }) => {
     ])
   })
 
-  test('a damaged token is refused even where none is needed', () => {
+  test('a damaged token is rejected even where none is needed', () => {
     expect.equal(
       [` ${secret}`, `"${secret}"`].map((text) => gateOf().who(NEAR, { secret: text })),
       ['unauthorized', 'unauthorized']
@@ -117,7 +119,7 @@ suite('who a client is', ({ test }) => {
     )
   })
 
-  test('a lasting request is ended by a revocation also after another one has finished', async () => {
+  test('a long-lived request is ended by a revocation also after another one has finished', async () => {
     const state = gateOf()
     const principal = state.gate.identify(FAR, { secret }) as Principal
     const ended: string[] = []
@@ -181,7 +183,7 @@ suite('what a token may do', ({ test }) => {
     )
   })
 
-  test('a transaction is refused wherever its forbidden key stands', () => {
+  test('a transaction is rejected wherever its forbidden key stands', () => {
     const transactions = [
       ['x', 'motd'],
       ['motd', 'x']
@@ -195,7 +197,7 @@ suite('what a token may do', ({ test }) => {
       expect.is(transactionProblem(web, { ...each, database: 0, onFailure: 'abort' })?.code, 'forbidden')
   })
 
-  test('idempotency keys differ with the right to write', () => {
+  test('idempotency keys differ with write permissions', () => {
     const keyOf = (write: string): Uint8Array =>
       new Principal('a', { isAdmin: false, read: [], write: [write], databases: [] }).ownIdempotencyKey(
         0,

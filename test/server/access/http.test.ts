@@ -21,7 +21,7 @@ function edited(cursor: string, key: string): string {
 }
 
 suite('tokens over HTTP', ({ test }) => {
-  test('an idempotency key is shared only by tokens with the same rights', () =>
+  test('an idempotency key is shared only by tokens with the same permissions', () =>
     withGuarded({}, async ({ grant, send }) => {
       const add = (token: string, key: string): Promise<string> =>
         send('POST /v1/batch', token, JSON.stringify({ db: 1, operations: [{ op: 'add', key, by: 1 }] }), {
@@ -35,7 +35,7 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(await add(grant('other', { write: ['a*', 'c*'], read: ['x'] }), 'a'), /^200.*"value":"2"/)
     }))
 
-  test('each joined transaction needs its own rights, and a slot is shared only by tokens with the same rights', () =>
+  test('each batched transaction needs its own permissions, and an idempotency slot is shared only by tokens with the same permissions', () =>
     withGuarded({}, async ({ grant, send }) => {
       const add = (token: string, ...keys: string[]): Promise<string> => {
         const transactions = keys.map((key, slot) => ({ slot, sequence: 1, db: 1, operations: [{ op: 'add', key }] }))
@@ -48,7 +48,7 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(await add(grant('other', { write: ['a*', 'b*'] }), 'a'), /"value":"2"/)
     }))
 
-  test('commands need the rights to all their keys, and none of them runs otherwise', () =>
+  test('commands need the permissions to all their keys, and none of them runs otherwise', () =>
     withGuarded({}, async ({ grant, send }) => {
       const token = grant('a', { write: ['a*'], read: ['r*'] })
       const run = (...lines: string[]): Promise<string> =>
@@ -61,7 +61,7 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(await run('RPUSH a x', 'LLEN r'), /^200.*"replies":\[1,0\]/)
     }))
 
-  test('a block needs the right to write each of its keys, and fails alone', () =>
+  test('a block needs permission to write each of its keys, and fails alone', () =>
     withGuarded({}, async ({ grant, send }) => {
       // Bucket 512 has database 1. The deadline has passed, and all bytes are ASCII.
       const blockOf = (...names: string[]): SentBlock => {
@@ -95,7 +95,7 @@ suite('tokens over HTTP', ({ test }) => {
       }
     }))
 
-  test('rights hold only in their databases, a key is no prefix, and a reader clears nothing', () =>
+  test('permissions hold only in their databases, a key is no prefix, and a reader clears nothing', () =>
     withGuarded({}, async ({ grant, send }) => {
       const [reader, one] = [
         grant('reader', { read: ['*'], write: ['own'], databases: [0] }),
@@ -116,7 +116,7 @@ suite('tokens over HTTP', ({ test }) => {
       expect.match(await send('GET /v1/watch?prefix=motd&since=wrong', one), /^403/)
     }))
 
-  test('a clear of a whole database is audited, whichever right is missing', () =>
+  test('a clear of a whole database is audited, whichever permission is missing', () =>
     withGuarded({}, async ({ grant, send, audited }) => {
       for (const token of [
         undefined,
@@ -132,7 +132,7 @@ suite('tokens over HTTP', ({ test }) => {
       ])
     }))
 
-  test('a write that has waited, and a pipelined read that has waited for it, are refused after a revocation', () =>
+  test('a write that has waited, and a pipelined read that has waited for it, are rejected after a revocation', () =>
     withGuarded({}, async ({ grant, revoke, connect, node }) => {
       const token = grant('web', { write: ['a'] })
       node.hold()
@@ -162,7 +162,7 @@ suite('tokens over HTTP', ({ test }) => {
       expect.not.match(client.rest, /password/)
     }))
 
-  test('channels need their rights, and a subscription ends with its token', () =>
+  test('channels need their permissions, and a subscription ends with its token', () =>
     withGuarded({}, async ({ grant, revoke, connect, send }) => {
       const writer = grant('writer', { write: ['a*'] })
       const reader = grant('web', { read: ['a*'] })
@@ -191,7 +191,7 @@ suite('tokens over HTTP', ({ test }) => {
       await until('the wait ends', () => client.rest.startsWith('HTTP/1.1 401'))
     }))
 
-  test('a request whose body arrives after the revocation is refused', () =>
+  test('a request whose body arrives after the revocation is rejected', () =>
     withGuarded({}, async ({ grant, revoke, connect }) => {
       const requests = [
         ['PUT /v1/kv/a?db=1', '1'],
@@ -222,14 +222,14 @@ suite('tokens over HTTP', ({ test }) => {
       }
     }))
 
-  test('outsiders that ask for the OpenAPI document and do not read it leave room for the answers of others', () =>
+  test('unauthenticated clients that request the OpenAPI document and do not read it leave room for the responses to others', () =>
     withGuarded({ http: { answersBytesMax: 4 * MIB } }, async ({ grant, send, connect, node }) => {
       const root = grant('root', { isAdmin: true })
       await send('PUT /v1/kv/a', root, 'x'.repeat(MIB))
-      node.hold() // in place of full buffers in the kernel, the first request keeps the answers back
+      node.hold() // the held first request blocks the responses, as full kernel buffers would
       const client = connect().write(get('/v1/databases/0', root))
       await until('the first request is read', () => node.held.length === 1)
-      client.write(get('/openapi.json').repeat(80) + get('/v1/databases/1', root)) // node:http gets them in one piece
+      client.write(get('/openapi.json').repeat(80) + get('/v1/databases/1', root)) // node:http receives all requests in one chunk
       await until('all requests are read', () => node.held.length === 2)
       node.onCall = (call) => {
         call.pass()
@@ -274,7 +274,7 @@ suite('tokens over HTTP', ({ test }) => {
       )
     }))
 
-  test('a token learns its own rights, and nothing of its secret', () =>
+  test('a token learns its own permissions, and nothing of its secret', () =>
     withGuarded({}, async ({ grant, send }) => {
       const answer = await send(
         'GET /v1/rights',

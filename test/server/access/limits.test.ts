@@ -80,7 +80,7 @@ suite('limits', ({ test }) => {
     expect.equal(taken, [160, 10, 10, 0, 10])
   })
 
-  test('a rate allows a burst of one second, and refused requests do not count', () => {
+  test('a rate allows a burst of one second, and rejected requests do not count', () => {
     const client = new Client('web', { requestsPerSecond: 4 })
     const admitted = (nowMs: number): number =>
       Array.from({ length: 100 }, () => client.countRequest(nowMs)).filter((problem) => problem === undefined).length
@@ -108,7 +108,7 @@ suite('limits', ({ test }) => {
     )
   })
 
-  test('under overload, the client with the long line is refused and still served in part, and another is served at once', async () => {
+  test('under overload, the client with the long queue is rejected and still served in part, and another is served at once', async () => {
     const slice = new TimeSlice()
     const done: string[] = []
     const work = (name: string) => (): void => {
@@ -185,7 +185,7 @@ suite('a client that has taken all of a budget', ({ test }) => {
       slow.close()
     }))
 
-  test('for answers is not told that a batch has changed nothing, if it has, and loses no popped element', () =>
+  test('for responses is not told that a batch has changed nothing, if it has, and loses no popped element', () =>
     withGuarded({ http: { answersBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
       const web = grant('web', ALL)
       expect.match(await send('PUT /v1/kv/big?db=1', web, 'v'.repeat(80_000)), /^201/)
@@ -263,8 +263,8 @@ suite('a Redis client over its rate', ({ test }) => {
 })
 
 /**
- * Makes each piece of work use up a slice, and adds two other clients that always have work, until the returned
- * function is called.
+ * Makes each task use up a time slice, and adds two other clients that always have work, until the returned function is
+ * called.
  */
 function crowd(slice: TimeSlice): () => void {
   const spend = slice.spend.bind(slice)
@@ -285,7 +285,7 @@ function crowd(slice: TimeSlice): () => void {
 suite('a connection that waits for time slices', ({ test }) => {
   const request = 'GET /a HTTP/1.1\r\nHost: x\r\n\r\n'
 
-  test('gets all its answers after it has closed its sending side', () =>
+  test('gets all its responses after it has closed its sending side', () =>
     withGuarded({}, async ({ limits, port, grant }) => {
       const web = grant('web', ALL)
       const calm = crowd(limits.slice)
@@ -295,7 +295,7 @@ suite('a connection that waits for time slices', ({ test }) => {
       expect.is(client.rest.toString().match(/HTTP\/1.1 \d+/g)?.length, 41)
     }))
 
-  test('has its requests refused while the node sheds load, except those of an administrator', () =>
+  test('has its requests rejected while the node sheds load, except those of an administrator', () =>
     withGuarded({}, async ({ limits, grant, send }) => {
       const root = grant('root', { isAdmin: true })
       Object.defineProperty(limits.slice, 'isShedding', { value: true })
@@ -318,7 +318,7 @@ suite('a connection that waits for time slices', ({ test }) => {
       const socket = accepted.find(({ localPort }) => localPort === port) as Socket
       const calm = crowd(limits.slice)
       try {
-        // The rest arrives while a small piece waits, so that the stream holds two chunks.
+        // The rest arrives while a small chunk waits, so that the stream holds two chunks.
         socket.prependOnceListener('data', () => client.send(request.repeat(100_000)))
         client.send(request.repeat(100))
         for (let count = 0; count < 400; count++) await client.answer()
@@ -335,7 +335,7 @@ suite('a connection whose token is revoked', ({ test }) => {
     ['the fast path', ''],
     ['node:http', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n']
   ] as const) {
-    test(`is closed by ${path} after the earlier answers, and runs no later request`, () =>
+    test(`is closed by ${path} after the earlier responses, and runs no later request`, () =>
       withGuarded({}, async ({ limits, node, port, grant, revoke, send }) => {
         const [web, other] = [grant('web', ALL), grant('other', ALL)]
         const client = new RawClient(port)
@@ -377,7 +377,7 @@ suite('what a client holds', ({ test }) => {
       )
     }))
 
-  test('has a watch among the lasting requests, and not among those that wait for the node', () =>
+  test('has a watch among the long-lived requests, and not among those that wait for the node', () =>
     withGuarded({}, async ({ limits, port, grant }) => {
       const client = new RawClient(port).send(
         `GET /v1/watch?key=a HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${grant('web', ALL)}\r\n\r\n`

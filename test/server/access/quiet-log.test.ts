@@ -17,7 +17,7 @@ function recording(lines: string[]): Logger {
   }
 }
 
-suite('lines that clients cause', ({ test }) => {
+suite('log lines that clients cause', ({ test }) => {
   test('are written ten times in a period, and then counted', () => {
     const lines: string[] = []
     const log = new QuietLog(recording(lines))
@@ -28,7 +28,7 @@ suite('lines that clients cause', ({ test }) => {
     expect.equal(lines, [...times(10, () => 'again'), 'again  990', ...times(10, () => 'again')])
   })
 
-  test("a reader's refused acts are summed up in both protocols, and hide no act of an administrator", () =>
+  test("a reader's rejected actions are summarized in both protocols, and hide no action of an administrator", () =>
     withGuarded({}, async ({ grant, connect, send, audited }) => {
       const [reader, root] = [grant('reader', { read: ['a'] }), grant('root', { isAdmin: true })]
       const flushes = times(50, (at) => `SELECT ${at}`).flatMap((select) => [select, 'FLUSHDB'])
@@ -42,7 +42,7 @@ suite('lines that clients cause', ({ test }) => {
       expect.equal(audited, [...acts, ...times(10, () => 'root: clear all databases: done')])
     }))
 
-  test('the access log has every request that is served, but only a few of outsiders and of refusals', () => {
+  test('the access log has every request that is served, but only a few unauthenticated or rejected ones', () => {
     const lines: string[] = []
     const log = recording(lines)
     const options = { log, middleware: [new AccessLog(log, new QuietLog(log), 'info')], redis: { hasAccessLog: true } }
@@ -76,7 +76,7 @@ suite('lines that clients cause', ({ test }) => {
     })
   })
 
-  test("a refused Redis command counts against its client's rate", () =>
+  test("a rejected Redis command counts against its client's rate", () =>
     withGuarded({ quota: { requestsPerSecond: 2 } }, async ({ grant, connect }) => {
       const replies = await connect().pipeline([
         `AUTH ${grant('reader', { read: ['a'] })}`,

@@ -8,7 +8,7 @@ import { withGuarded } from './fixture.js'
 const [KIB, MIB] = [1024, 1024 * 1024]
 
 suite('tokens over the Redis protocol', ({ test }) => {
-  test('commands behind a refused token are refused too, also on the machine itself or after a better token', () =>
+  test('commands behind a rejected token are rejected too, also on the machine itself or after a better token', () =>
     withGuarded({ trusts: 'local' }, async ({ grant, connect }) => {
       const [root, web] = [grant('root', { isAdmin: true }), grant('web', { write: ['a'] })]
       for (const attempt of ['AUTH gkdb_revoked', 'HELLO 2 AUTH web gkdb_revoked', `AUTH other ${web}`]) {
@@ -25,7 +25,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   for (const trusts of ['local', 'none'] as const)
-    test(`any refused AUTH ends the connection's rights, if it trusts ${trusts}`, () =>
+    test(`any rejected AUTH ends the connection's permissions, if it trusts ${trusts}`, () =>
       withGuarded({ trusts }, async ({ grant, connect }) => {
         const web = grant('web', { write: ['a'] })
         const attempts: ReadonlyArray<readonly Words[]> = [
@@ -59,7 +59,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
         ])
       }))
 
-  test('administrative commands of a known client are audited, also if they are refused', () =>
+  test('administrative commands of a known client are audited, also if they are rejected', () =>
     withGuarded({}, async ({ grant, connect, audited }) => {
       const commands = ['SELECT 3', 'FLUSHDB', 'FLUSHALL', 'SLOWLOG RESET', 'SLOWLOG LEN', 'DBSIZE']
       await connect().pipeline([
@@ -76,7 +76,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       ])
     }))
 
-  test('only an administrator changes the keyspace notifications, and others may ask for those that are on', () =>
+  test('only an administrator changes the keyspace notifications, and others may request those that are on', () =>
     withGuarded({}, async ({ grant, connect, audited }) => {
       const [root, web] = [`AUTH ${grant('root', { isAdmin: true })}`, `AUTH ${grant('web', { read: ['a'] })}`]
       await converse(connect(), [
@@ -106,7 +106,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       )
     }))
 
-  test('rights hold only in their databases, also for runs of GETs and for scripts', () =>
+  test('permissions hold only in their databases, also for runs of GETs and for scripts', () =>
     withGuarded({}, async ({ grant, connect }) => {
       const script = ['EVAL', "return redis.call('del', 'a')", 0]
       await converse(connect(), [
@@ -137,7 +137,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       )
     }))
 
-  test('an outsider that reads no replies takes almost none of the budget for replies and commands', () =>
+  test('an unauthenticated client that reads no replies takes almost none of the budget for replies and commands', () =>
     withGuarded({}, async ({ grant, connect, redis }) => {
       connect().send('PING').write('a\n'.repeat(MIB)).socket.pause()
       await until('the kernel takes no more replies', () => redis.held.replyBytes > 0)
@@ -147,7 +147,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       expect.ok(redis.held.replyBytes + redis.held.commandBytes < 16 * KIB, JSON.stringify(redis.held))
     }))
 
-  test('an outsider keeps no more of an unfinished command than the longest HELLO takes', () =>
+  test('an unauthenticated client keeps no more of an unfinished command than the longest HELLO takes', () =>
     withGuarded({}, async ({ grant, connect, redis }) => {
       const name = 'n'.repeat(64)
       await converse(connect(), [
@@ -165,7 +165,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       expect.ok(redis.held.commandBytes < KIB, JSON.stringify(redis.held))
     }))
 
-  test('a client cannot put off its reads beyond a revocation by not reading', () =>
+  test('a client cannot defer its reads beyond a revocation by not reading', () =>
     withGuarded({ redis: { repliesBytesMax: 4 * MIB } }, async ({ grant, revoke, connect, redis }) => {
       const root = grant('root', { isAdmin: true })
       await converse(connect(), [
@@ -196,7 +196,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       }
     }))
 
-  test('a command that waits is judged when it is carried out, and by the token with which it was sent', () =>
+  test('a command that waits is authorized when it is executed, and by the token with which it was sent', () =>
     withGuarded({}, async ({ grant, revoke, connect, node }) => {
       const [web, other] = [grant('web', { write: ['*'] }), grant('other', { write: ['*'] })]
       const client = connect()

@@ -6,14 +6,14 @@ import { expect, suite } from '../../harness.js'
 const token = (read: string[], write: string[] = [], databases: number[] = []): Principal =>
   new Principal('app', { isAdmin: false, read, write, databases })
 
-/** Those of the names that are allowed. */
+/** Filters `names` down to those that the principal may use. */
 const allowed = (principal: Principal, right: Right, kind: TopicKind, names: string): string =>
   names
     .split(' ')
     .filter((name) => principal.topicProblem(right, { kind, name: Buffer.from(name) }) === undefined)
     .join(' ')
 
-suite('rights for channels', ({ test }) => {
+suite('permissions for channels', ({ test }) => {
   test('a token subscribes to the names that it may read, and publishes to those that it may write', () => {
     const app = token(['news:*', 'one'], ['chat:*'], [3])
     for (const kind of ['channel', 'shard'] as const) {
@@ -34,7 +34,7 @@ suite('rights for channels', ({ test }) => {
     expect.equal(allowed(token(['news:*', 'one']), 'read', 'pattern', patterns), 'news:* news:[ab]? one')
   })
 
-  test('keyspace notifications need the right for the keys that they may name', () => {
+  test('keyspace notifications need permission for the keys that they may name', () => {
     const patterns =
       '__keyspace@3__:app:* __keyspace@3__:* __keyevent@3__:* __keyspace@0__:app:* __keyspace@3* __key* *'
     expect.equal(allowed(token(['app:*', '__*'], [], [3]), 'read', 'pattern', patterns), '__keyspace@3__:app:*')

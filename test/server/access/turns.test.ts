@@ -24,7 +24,7 @@ const PIPELINE_COUNT = 128
 /** A slice of 10 ms has space for 20 readings of the clock, and each request takes at least one. */
 const MS_PER_READING = 0.5
 const PER_TURN_MAX = 24
-/** One turn to arrive, and two to be served. */
+/** The most turns that the other client's write may take: one to arrive, and two to be served. */
 const WRITE_TURNS_MAX = 3
 
 const times = <Item>(count: number, item: (at: number) => Item): Item[] =>
@@ -39,7 +39,7 @@ interface Flood {
   readonly body?: string
   /** How many calls of the node one request makes. Default: 1. */
   readonly callCount?: number
-  /** Whether it is never answered. */
+  /** Set for a long-lived request, which never completes. */
   readonly lasts?: true
 }
 
@@ -109,7 +109,7 @@ const HTTP_FLOODS: readonly Flood[] = [
   },
   {
     request: 'POST /v1/blocks?session=the-greedy-session',
-    // Each has the key `k` of database 1, in bucket 512. All bytes are ASCII.
+    // Each block has the key `k` of database 1, in bucket 512. All bytes are ASCII.
     body: '\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\0\0\0\x0c\0\x02\0\0\x01\0\x01\0\0\x01kv'.repeat(16),
     callCount: 16
   },

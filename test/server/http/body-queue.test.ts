@@ -36,7 +36,7 @@ class Rig {
 }
 
 suite('the queue of large bodies', ({ test }) => {
-  test('lets them in by order of arrival as others are answered, and leaves no timer behind', () => {
+  test('admits them in order of arrival as others complete, and leaves no timer behind', () => {
     const rig = new Rig()
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => rig.enter(name, MIB))
     expect.equal([...rig.paused], ['c', 'd'])
@@ -53,7 +53,7 @@ suite('the queue of large bodies', ({ test }) => {
     expect.equal([rig.enter('small', 1000), rig.enter('chunked', NaN), rig.paused.size], [undefined, undefined, 0])
   })
 
-  test('gives the place of a slow request to the next, and refuses a body that has waited too long', () => {
+  test('gives the place of a slow request to the next, and rejects a body that has waited too long', () => {
     const rig = new Rig()
     for (const name of ['slow', 'next', 'last']) rig.enter(name, 2 * MIB)
     for (let ms = 0; ms < 2000; ms += 250) {
@@ -77,7 +77,7 @@ suite('the queue of large bodies', ({ test }) => {
     expect.equal([...rig.paused], [])
   })
 
-  test('holds a limited number of bodies, and refuses the others', () => {
+  test('holds a limited number of bodies, and rejects the others', () => {
     const rig = new Rig()
     for (let i = 0; i < 1000; i++) rig.enter(String(i), MIB)
     expect.equal([rig.paused.size, rig.refused.length], [64, 934])

@@ -63,7 +63,7 @@ suite('leaving and staying, over HTTP', ({ test, before, after, beforeEach }) =>
     expect.equal(fixture.node.calls.slice(1), [{ kind: 'recover', lost: [], timeoutMs: 9000 }])
   })
 
-  test('the body can name the member as well; the request then applies to that member, not to the asked node', async () => {
+  test('the body can name the member as well; the request then applies to that member, not to the queried node', async () => {
     const url = `${fixture.url}/v1/cluster/leave`
     expect.is((await fetch(url, { method: 'POST', body: new URLSearchParams({ member: 'nobody' }) })).status, 404)
     expect.is(

@@ -1,4 +1,4 @@
-/** What each way into a node makes of a collection. */
+/** Tests how each of a node's interfaces treats a collection. */
 import { GoKeyDbLevel } from '../../../src/client/level/index.js'
 import { connect, open } from '../../../src/index.js'
 import type { Database } from '../../../src/index.js'

@@ -34,7 +34,7 @@ const nextTurn = (): Promise<void> =>
   })
 
 suite('kept-alive connections', ({ test }) => {
-  test('send each answer at once, and get their socket options only once', () => {
+  test('send each response at once, and get their socket options only once', () => {
     const socket = new NotingSocket()
     const connection = new Connections().open(socket)
     expect.equal(socket.set, [])
@@ -44,7 +44,7 @@ suite('kept-alive connections', ({ test }) => {
   })
 })
 
-suite('a connection with unread answers', ({ test }) => {
+suite('a connection with unread responses', ({ test }) => {
   test('is closed only if its client reads nothing, not if each check finds an equal page of a stream', () => {
     const connections = new Connections()
     const socket = new Socket()

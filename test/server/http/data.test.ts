@@ -68,7 +68,7 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     expect.is(answer.status, 200)
   })
 
-  test('a value of 1 MiB is accepted, even if every byte is escaped; one byte more is refused', async () => {
+  test('a value of 1 MiB is accepted, even if every byte is escaped; one byte more is rejected', async () => {
     const largest = 1024 * 1024
     const type = { 'content-type': 'application/x-www-form-urlencoded' }
     const key = '%6b'.repeat(1024)
@@ -86,7 +86,7 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     expect.match(error.message, '1048576')
   })
 
-  test('a JSON body can contain text or base64, and a JSON answer says which it contains', async () => {
+  test('a JSON body can contain text or base64, and a JSON response says which it contains', async () => {
     const json = { 'content-type': 'application/json; charset=utf-8' }
     expect.is((await set(JSON.stringify({ key: 'j', value: 'täxt' }), json)).status, 200)
     const text = await get('key=j', { accept: 'application/json' })
@@ -165,7 +165,7 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     client.close()
   })
 
-  test('a body can arrive in many small pieces', async () => {
+  test('a body can arrive in many small chunks', async () => {
     const client = new RawClient(fixture.port)
     const bytes = post('/set', 'key=pieces&value=0123456789')
     for (const byte of bytes) {
@@ -232,7 +232,7 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     }
   })
 
-  test('a malformed multipart form, or one with other fields, is refused with the reason', async () => {
+  test('a malformed multipart form, or one with other fields, is rejected with the reason', async () => {
     const part = (name: string): string => `--x\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n1\r\n`
     const table: Array<[contentType: string, body: string, status: number, says: RegExp]> = [
       ['multipart/form-data', `${part('key')}${part('value')}--x--\r\n`, 400, /boundary/i],
@@ -274,7 +274,7 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     }
   })
 
-  test('pipelined requests are answered in order', async () => {
+  test('pipelined requests get their responses in order', async () => {
     fixture.node.mode = { kind: 'later' }
     await form('p', '0')
     const client = new RawClient(fixture.port)

@@ -113,7 +113,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
     expect.is((await ask('GET', '/get?key=missing')).code, 'key_missing')
   })
 
-  test('a wrong method is answered with the allowed ones', async () => {
+  test('a wrong method gets a response with the allowed ones', async () => {
     const table: Array<[string, string, string]> = [
       ['GET', '/set', 'POST'],
       ['PUT', '/set', 'POST'],
@@ -314,7 +314,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
     expect.is((await fetch(`${fixture.url}/set`, { method: 'POST', ...formOf('key=a&value=b') })).status, 200)
   })
 
-  test('a second answer to a request is not sent', () =>
+  test('a second response to a request is not sent', () =>
     withFixture({}, async ({ port, node }) => {
       node.mode = { kind: 'twice' }
       const client = new RawClient(port).send(post('/set', 'key=a&value=b'), post('/set', 'key=c&value=d'))
@@ -325,7 +325,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       client.close()
     }))
 
-  test('a broken assertion is answered with 500 and then stops the process', () =>
+  test('a broken assertion returns 500 and then stops the process', () =>
     withFixture({}, async ({ url, node }) => {
       const broken = new AssertionError('two masters')
       const uncaught = new Promise((resolve) => {

@@ -28,7 +28,7 @@ import { lonePubSub } from '../../node/pubsub/lone-pubsub.js'
 import { ScriptedStore } from './scripted-store.js'
 
 /**
- * How the fake node answers: at once during the call, in a later event-loop iteration, never, twice, with an error, or
+ * How the fake node responds: at once during the call, in a later event-loop iteration, never, twice, with an error, or
  * by throwing.
  */
 export type FakeMode =
@@ -57,7 +57,7 @@ export class FakeNode implements NodeApi {
   readonly pubsub = lonePubSub()
   mode: FakeMode = { kind: 'at-once' }
   readonly calls: FakeCall[] = []
-  /** In `never` mode: functions that answer each call. */
+  /** In `never` mode: functions that complete the pending calls. */
   readonly unanswered: Array<() => void> = []
   /**
    * How many more calls of `status` leave `failureTolerance` undefined, as a real node does until it knows the value.
@@ -207,7 +207,7 @@ export class FakeNode implements NodeApi {
     }
   }
 
-  /** Answers all waiting watchers. */
+  /** Notifies all waiting watchers. */
   mapChanged(answer: MapAnswer): void {
     for (const watcher of this.watchers) {
       this.watchers.delete(watcher)
@@ -243,7 +243,7 @@ export class FakeNode implements NodeApi {
     }
   }
 
-  /** Answers all waiting calls. */
+  /** Completes all pending calls. */
   answerAll(): void {
     for (const answer of this.unanswered.splice(0)) answer()
   }

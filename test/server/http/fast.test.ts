@@ -67,7 +67,7 @@ const offers = fc
   .map((bytes) =>
     withHeader(withHeader(bytes, 'HTTP2-Settings: AAEA\r\nUpgrade: h2c'), 'Connection: Upgrade, HTTP2-Settings')
   )
-/** Requests with a header that asks the server to close the connection after the answer. */
+/** Requests with a header that tells the server to close the connection after the response. */
 const farewells = fc
   .tuple(plainGets, fc.constantFrom('Connection: close', 'Connection: TE, close', 'connection: Close'))
   .map(([bytes, header]) => withHeader(bytes, header))
@@ -132,7 +132,7 @@ const mutilated = fc
     Buffer.concat([bytes.subarray(0, at % bytes.length), piece, bytes.subarray((at % bytes.length) + piece.length)])
   )
 
-/** Answers a transaction with a conflict if it has a check, and otherwise as if its key was missing. */
+/** Responds to a transaction with a conflict if it has a check, and otherwise as if its key was missing. */
 function answerByChecks(call: StoreCall): void {
   if (call.call !== 'transact') return refuseCall(call, { code: 'stopping' })
   const {
@@ -155,12 +155,12 @@ function answerByChecks(call: StoreCall): void {
 
 interface Talk {
   readonly mode: FakeMode
-  /** Pipelined requests, sent in pieces that end at `borders`. */
+  /** Pipelined requests, sent in chunks that end at `borders`. */
   readonly requests: readonly Buffer[]
   readonly borders: readonly number[]
   /**
-   * Sent only when all `requests` are answered, because it may be malformed, and node:http closes the connection after
-   * a malformed request.
+   * Sent only when all `requests` have their responses, because it may be malformed, and node:http closes the
+   * connection after a malformed request.
    */
   readonly last: Buffer
 }
@@ -190,9 +190,9 @@ async function sendPieces(client: RawClient, bytes: Buffer, borders: readonly nu
 }
 
 /**
- * Sends the same requests to the fast path and to node:http, and expects the same answers. The connection for node:http
- * starts with a request that the fast path does not support. After that, node:http handles all requests on the
- * connection.
+ * Sends the same requests to the fast path and to node:http, and expects the same responses. The connection for
+ * node:http starts with a request that the fast path does not support. After that, node:http handles all requests on
+ * the connection.
  */
 async function compare(said: Talk): Promise<void> {
   const fixtures = await Promise.all([startFixture({ lingerMs: 50 }), startFixture({ lingerMs: 50 })])
@@ -215,13 +215,13 @@ async function compare(said: Talk): Promise<void> {
   expect.is(fixtures[0]?.log.length, fixtures[1]?.log.length)
 }
 
-suite('the fast path answers like node:http', ({ test }) => {
+suite('the fast path responds like node:http', ({ test }) => {
   const requests = fc.array(fc.oneof({ weight: 6, arbitrary: plain }, { weight: 1, arbitrary: others }), {
     maxLength: 6
   })
   const borders = fc.array(fc.nat(), { maxLength: 4 })
 
-  test('pipelined requests in pieces, the last of which may be corrupted', async () => {
+  test('pipelined requests in chunks, the last of which may be corrupted', async () => {
     const mode = fc.constantFrom<FakeMode>({ kind: 'at-once' }, { kind: 'later' })
     await fc.assert(
       fc.asyncProperty(
@@ -258,7 +258,7 @@ suite('the fast path answers like node:http', ({ test }) => {
 })
 
 suite('the fast path', ({ test }) => {
-  test('answers a thousand pipelined requests in order', () =>
+  test('responds to a thousand pipelined requests in order', () =>
     withFixture({}, async ({ port, node }) => {
       node.mode = { kind: 'later' }
       const client = new RawClient(port)
@@ -270,7 +270,7 @@ suite('the fast path', ({ test }) => {
       client.close()
     }))
 
-  test('passes a request to node:http only when the requests before it are answered', () =>
+  test('passes a request to node:http only when the requests before it have completed', () =>
     withFixture({}, async ({ port, node }) => {
       node.mode = { kind: 'never' }
       const client = new RawClient(port).send(get('a'), 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n', get('b'))

@@ -64,7 +64,7 @@ export function errorOf(body: Buffer | string): { code: string; message: string;
   return error
 }
 
-/** A client that sends exactly the given bytes, and reads answers one by one. */
+/** A client that sends exactly the given bytes, and reads responses one by one. */
 export class RawClient {
   readonly socket: Socket
   /** Resolves when the connection has closed, for any reason. */
@@ -100,7 +100,7 @@ export class RawClient {
     return this.#received
   }
 
-  /** Waits for the next answer. Set `head` if the request was a HEAD, whose answer has no body. */
+  /** Waits for the next response. Set `head` if the request was a HEAD, whose response has no body. */
   async answer(options: { readonly head?: boolean } = {}): Promise<RawAnswer> {
     for (;;) {
       const answer = this.#parse(options.head ?? false)

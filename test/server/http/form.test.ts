@@ -140,7 +140,7 @@ suite('form parser', ({ test }) => {
     ])
   })
 
-  test('a malformed escape is refused at any position', () => {
+  test('a malformed escape is rejected at any position', () => {
     for (const escape of ['%', '%4', '%ZZ', '%4g', '%g4', '%%41', '% 41', '%+1', '%\u00e9']) {
       for (const form of [
         `key=${escape}`,
@@ -159,25 +159,25 @@ suite('form parser', ({ test }) => {
     })
   })
 
-  test('a repeated field is refused, even with an escaped name', () => {
+  test('a repeated field is rejected, even with an escaped name', () => {
     expect.equal(refused('key=a&key=a'), { code: 'bad_request', field: 'key', reason: 'comes twice' })
     expect.is(refused('value=&k%65y=a&key=').field, 'key')
     expect.is(refused('value=&value=').field, 'value')
   })
 
-  test('an unknown field is refused by name, so that a typo is not lost', () => {
+  test('an unknown field is rejected by name, so that a typo is not lost', () => {
     expect.is(refused('key=a&value=b&tll=5').field, 'tll')
     expect.is(refused('Key=a').field, 'Key')
     expect.is(refused('=a').field, '')
     expect.match(refused('key=a&keyy=b').reason, 'key, value, ttl')
   })
 
-  test('a pair without = is refused', () => {
+  test('a pair without = is rejected', () => {
     expect.equal(refused('value&key=a'), { code: 'bad_request', field: 'value', reason: 'has no "="' })
     expect.equal(refused('key=a&value'), { code: 'bad_request', field: 'value', reason: 'has no "="' })
   })
 
-  test('JSON that is sent as a form is refused with the content type that it needs', () => {
+  test('JSON that is sent as a form is rejected with the content type that it needs', () => {
     for (const body of ['{"key":"a","value":"1"}', '{"key":"a","value":"x=1&y"}'])
       expect.match(refused(body).reason, 'content-type: application/json')
     expect.equal(parsed('key={a}&value={"b":1}'), ['{a}', '{"b":1}', undefined])

@@ -24,7 +24,7 @@ async function expectRefused(client: RawClient, status: number, code = 'bad_requ
 }
 
 suite('a malformed request', ({ test }) => {
-  test('is answered with 400, 405, 417 or 431 in JSON, and the connection ends', () =>
+  test('gets 400, 405, 417 or 431 in JSON, and the connection ends', () =>
     withFixture({}, async ({ port, url }) => {
       const table: Array<[string | Buffer, number]> = [
         ['hello\r\n\r\n', 400],
@@ -49,14 +49,14 @@ suite('a malformed request', ({ test }) => {
       expect.is((await fetch(`${url}/livez`)).status, 200)
     }))
 
-  test('of HTTP/2 is answered with the version to use', () =>
+  test('of HTTP/2 is told the version to use', () =>
     withFixture({}, async ({ port }) => {
       expect.match(await expectRefused(new RawClient(port).send('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), 400), 'HTTP/1.1')
     }))
 
-  test('does no harm if its client disconnects before the answer', () =>
+  test('does no harm if its client disconnects before the response', () =>
     withFixture({}, async ({ node, port, url }) => {
-      // As scanners for open proxies send it.
+      // The request that scanners for open proxies send.
       const connect = 'CONNECT somewhere:443 HTTP/1.1\r\nHost: somewhere:443\r\n\r\n'
       for (const before of ['', 'DELETE /delete?key=a HTTP/1.1\r\nHost: x\r\n\r\n']) {
         node.mode = { kind: 'never' }
@@ -72,7 +72,7 @@ suite('a malformed request', ({ test }) => {
       expect.is((await fetch(`${url}/livez`)).status, 200)
     }))
 
-  test('is answered even if the client sends all of it before it reads', () =>
+  test('gets a response even if the client sends all of it before it reads', () =>
     withFixture({}, async ({ port }) => {
       const client = new RawClient(port)
       client.socket.pause()
@@ -161,7 +161,7 @@ suite('a malformed request', ({ test }) => {
     ['fast path', ''],
     ['node:http', livez]
   ] as const) {
-    test(`is refused only once the set request before it has been answered, through the ${way}`, () =>
+    test(`is rejected only once the set request before it has completed, through the ${way}`, () =>
       withFixture({}, async ({ port, node }) => {
         for (const malformed of ['garbage\r\n\r\n', 'GE']) {
           const client = new RawClient(port)
@@ -198,7 +198,7 @@ suite('a malformed request', ({ test }) => {
       }))
   }
 
-  test('gets no second answer if it was refused before its body, and the body does not come', () =>
+  test('gets no second response if it was rejected before its body, and the body does not come', () =>
     withFixture({ headersTimeoutMs: 60, requestTimeoutMs: 60, checkIntervalMs: 20 }, async ({ port }) => {
       for (const endsItsSide of [false, true]) {
         const client = new RawClient(port).send('POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n')
@@ -209,7 +209,7 @@ suite('a malformed request', ({ test }) => {
       }
     }))
 
-  test('gets its time limit only when earlier requests have been answered, because it is not read before then', () =>
+  test('gets its time limit only when earlier requests have completed, because it is not read before then', () =>
     withFixture({ headersTimeoutMs: 60, requestTimeoutMs: 60, checkIntervalMs: 20 }, async ({ port, node }) => {
       const client = new RawClient(port)
       await client.send(livez).answer()
@@ -229,7 +229,7 @@ suite('a malformed request', ({ test }) => {
       await expectRefused(client, 408)
     }))
 
-  test('that follows an answered request is answered with 400', () =>
+  test('that follows a completed request gets 400', () =>
     withFixture({}, async ({ port }) => {
       const client = new RawClient(port).send(post('/set', 'key=a&value=b'))
       expect.is((await client.answer()).status, 200)
@@ -239,7 +239,7 @@ suite('a malformed request', ({ test }) => {
 })
 
 suite('request bodies that are too large', ({ test }) => {
-  test('are refused because of the announced length, before they are read', () =>
+  test('are rejected because of the announced length, before they are read', () =>
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
       const client = new RawClient(port).send(`POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${4 * MIB}\r\n\r\n`)
       expect.match(await expectRefused(client, 413, 'body_too_large'), String((MIB + 1024) * 3 + 1024))
@@ -250,7 +250,7 @@ suite('request bodies that are too large', ({ test }) => {
       expect.is(node.calls.length, 0)
     }))
 
-  test('are refused with an answer even if the client sends all of the body before it reads', () =>
+  test('are rejected with a response even if the client sends all of the body before it reads', () =>
     withFixture({}, async ({ port }) => {
       const client = new RawClient(port)
       client.socket.pause()
@@ -260,7 +260,7 @@ suite('request bodies that are too large', ({ test }) => {
       await expectRefused(client, 413, 'body_too_large')
     }))
 
-  test('end the connection: requests after them are not carried out', () =>
+  test('end the connection: requests after them are not executed', () =>
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
       const client = new RawClient(port)
       client.send(
@@ -271,7 +271,7 @@ suite('request bodies that are too large', ({ test }) => {
       expect.is(node.calls.length, 0)
     }))
 
-  test('are refused by counting the bytes if they come in chunks', () =>
+  test('are rejected by counting the bytes if they come in chunks', () =>
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
       const client = new RawClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
       const chunk = Buffer.concat([Buffer.from('100000\r\n'), Buffer.alloc(MIB, 'x'), Buffer.from('\r\n')])
@@ -280,7 +280,7 @@ suite('request bodies that are too large', ({ test }) => {
       expect.is(node.calls.length, 0)
     }))
 
-  test('are refused with an answer even if the client sends slowly and reads only afterwards', () =>
+  test('are rejected with a response even if the client sends slowly and reads only afterwards', () =>
     withFixture({ lingerMs: 500 }, async ({ port }) => {
       const pieces = 50
       const client = new RawClient(port).send(
@@ -329,7 +329,7 @@ suite('Expect: 100-continue', ({ test }) => {
   const expecting = (path: string, length: number): string =>
     `POST ${path} HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: ${length}\r\n\r\n`
 
-  test('is answered with 100 if the body is wanted', () =>
+  test('gets 100 if the body is wanted', () =>
     withFixture({}, async ({ port }) => {
       const client = new RawClient(port).send(expecting('/set', 13))
       expect.is((await client.answer()).status, 100)
@@ -340,7 +340,7 @@ suite('Expect: 100-continue', ({ test }) => {
       client.close()
     }))
 
-  test('is refused at once if the request is invalid, and the connection ends, because the client may still send the body', () =>
+  test('is rejected at once if the request is invalid, and the connection ends, because the client may still send the body', () =>
     withFixture({ lingerMs: 50 }, async ({ port }) => {
       await expectRefused(new RawClient(port).send(expecting('/set', 4 * MIB)), 413, 'body_too_large')
       await expectRefused(new RawClient(port).send(expecting('/nowhere', 13)), 404, 'route_unknown')
@@ -375,7 +375,7 @@ suite('a long pipeline of requests through node:http', ({ test }) => {
       client.close()
     }))
 
-  test('is answered completely, even if bodies arrive in pieces', () =>
+  test('is served completely, even if bodies arrive in chunks', () =>
     withFixture({}, async ({ port, node }) => {
       const client = new RawClient(port)
       await client.send(livez).answer()

@@ -38,8 +38,8 @@ const objectOf = ({ key, revision, value, expiresAtMs }: ScannedKey): object => 
 })
 
 /**
- * Writes a page often enough for it to be kept.
- * @returns a function that says whether it still is, by changing a value as the node never would
+ * Writes a page often enough for it to be cached.
+ * @returns a function that says whether the page is still cached, by changing a value as the node never would
  */
 function keep(writer: PageWriter, keys: readonly ScannedKey[]): () => boolean {
   writer.write(keys, undefined)

@@ -31,7 +31,7 @@ suite('a request that takes several reads', ({ test }) => {
       }
     }))
 
-  test('is refused by its head if the body does not come', () =>
+  test('is rejected by its head if the body does not come', () =>
     withFixture({}, async ({ port }) => {
       const client = new RawClient(port).send(post('/set?timeout=0', 'v'.repeat(20_000)).subarray(0, 10_000))
       expect.is((await client.answer()).status, 400)

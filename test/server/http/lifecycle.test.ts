@@ -60,7 +60,7 @@ suite('listening', ({ test }) => {
       expect.match((await listenError('2001:db8::1', 80)).message, '[2001:db8::1]:80')
     }))
 
-  test('options that contradict each other are refused', () => {
+  test('options that contradict each other are rejected', () => {
     const create = (options: object) => () =>
       createHttpServer(new FakeNode(), { ...httpOptionsDefault, ...options }, silentLogger)
     const refused = (error: Error): boolean => error instanceof AssertionError
@@ -135,7 +135,7 @@ suite('listening', ({ test }) => {
 })
 
 suite('connections', ({ test }) => {
-  test('get all answers after the client has closed its side, and then end', () =>
+  test('get all responses after the client has closed its side, and then end', () =>
     withFixture({}, async ({ port, node }) => {
       for (const first of ['', livez]) {
         node.mode = { kind: 'never' }
@@ -189,7 +189,7 @@ suite('connections', ({ test }) => {
     })
   })
 
-  test('of node:http answer a request that came just before the end of the idle time, and are closed later', () =>
+  test('of node:http serve a request that came just before the end of the idle time, and are closed later', () =>
     withFixture({ keepAliveTimeoutMs: 60 }, async ({ port }) => {
       const client = new RawClient(port)
       await client.send(livez).answer()
@@ -247,7 +247,7 @@ suite('stopping', ({ test }) => {
     await stopped
   })
 
-  test('a draining server answers all requests, and closes each connection after its answer', async () => {
+  test('a draining server serves all requests, and closes each connection after its response', async () => {
     const { server, port } = await startFixture()
     const kept = new RawClient(port).send(get('a'))
     await kept.answer()
@@ -264,7 +264,7 @@ suite('stopping', ({ test }) => {
     await server.stop(1000)
   })
 
-  test('connections that open after a limited drain stay open, and are closed after their last answer when the server stops', async () => {
+  test('connections that open after a limited drain stay open, and are closed after their last response when the server stops', async () => {
     const { server, port } = await startFixture()
     const client = new RawClient(port).send(get('a'))
     await client.answer()
@@ -332,7 +332,7 @@ suite('stopping', ({ test }) => {
     await stopped
   })
 
-  test('received requests are answered, and then their connections end', async () => {
+  test('received requests are served, and then their connections end', async () => {
     const { server, port, node } = await startFixture()
     node.mode = { kind: 'never' }
     const [setting, reading] = [
@@ -358,7 +358,7 @@ suite('stopping', ({ test }) => {
     await stopped
   })
 
-  test('all pipelined requests are answered, even if the node answers the last one first', async () => {
+  test('all pipelined requests get responses, even if the node completes the last one first', async () => {
     const { server, port, node } = await startFixture()
     node.mode = { kind: 'never' }
     const client = new RawClient(port).send(post('/set', 'key=a&value=b'), get('z'), post('/set', 'key=c&value=d'))
@@ -372,7 +372,7 @@ suite('stopping', ({ test }) => {
     await stopped
   })
 
-  test('slow readers get all of their large answers, and then their connections end', async () => {
+  test('slow readers get all of their large responses, and then their connections end', async () => {
     const size = 1024 * 1024
     const { server, port, node } = await startFixture()
     const setter = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(size)}`)) // from here on node:http handles this connection
@@ -397,7 +397,7 @@ suite('stopping', ({ test }) => {
     expect.ok(performance.now() - startMs < 60_000, 'the server does not wait for the end of the grace period')
   })
 
-  test('a CONNECT does not delay the stop, even if the client has not read the answers before it', async () => {
+  test('a CONNECT does not delay the stop, even if the client has not read the responses before it', async () => {
     const answerTimeoutMs = 60_000
     const { server, port, node } = await startFixture({ answerTimeoutMs })
     const client = new RawClient(port)
@@ -415,7 +415,7 @@ suite('stopping', ({ test }) => {
     client.close()
   })
 
-  test('requests that are pending after the grace period are aborted, and the answers say whether they may have taken effect', async () => {
+  test('requests that are pending after the grace period are aborted, and the responses say whether they may have taken effect', async () => {
     const { server, port, node } = await startFixture()
     node.mode = { kind: 'never' }
     const first = new RawClient(port).send(post('/set', 'key=a&value=1'), get('a'), post('/set', 'key=a&value=2'))
@@ -459,7 +459,7 @@ suite('stopping', ({ test }) => {
     })
   }
 
-  test('an answer for a disconnected client has no effect', () =>
+  test('a response for a disconnected client has no effect', () =>
     withFixture({}, async ({ port, url, node, log }) => {
       node.mode = { kind: 'never' }
       const clients = [

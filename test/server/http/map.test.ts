@@ -36,7 +36,7 @@ suite('the cluster map over HTTP', ({ test, before, after, beforeEach }) => {
     expect.equal(fixture.node.calls, [])
   })
 
-  test('can be watched, and the answer contains the changes', async () => {
+  test('can be watched, and the response contains the changes', async () => {
     const change = { epoch: 8, kind: 'leave', member: 'node2' } as const
     expect.equal(await (await watched({ kind: 'changes', epoch: 8, changes: [change] })).json(), {
       epoch: 8,
@@ -62,7 +62,7 @@ suite('the cluster map over HTTP', ({ test, before, after, beforeEach }) => {
     expect.equal([epoch, changes, told.epoch], [7, null, 7])
   })
 
-  test('is refused with the reason if there is none, or if there are too many watchers', async () => {
+  test('is rejected with the reason if there is none, or if there are too many watchers', async () => {
     const { map_: map } = fixture.node
     fixture.node.map_ = undefined
     expect.is((await ask()).status, 503)
@@ -82,7 +82,7 @@ suite('the cluster map over HTTP', ({ test, before, after, beforeEach }) => {
     }
   })
 
-  test('is sent soon if the client has closed its side, and the requests before and after it are answered too', async () => {
+  test('is sent soon if the client has closed its side, and the requests before and after it are served too', async () => {
     const client = new RawClient(fixture.port).send(
       post('/delete', 'key=a'),
       'GET /v1/cluster/map?after=7 HTTP/1.1\r\nHost: x\r\n\r\n',

@@ -12,7 +12,7 @@ const get = 'GET /get?key=a HTTP/1.1\r\nHost: x\r\n\r\n'
 /** A `/set` request with a body of `size` bytes. */
 const setOf = (size: number): Buffer => post('/set', `key=a&value=${'x'.repeat(size - 12)}`)
 
-/** Sends a `/set` request over a new connection, and returns the status of the answer. */
+/** Sends a `/set` request over a new connection, and returns the status of the response. */
 async function trySet({ port }: Fixture, size: number): Promise<number> {
   const client = new RawClient(port).send(setOf(size))
   const { status, headers, body } = await client.answer()
@@ -74,14 +74,14 @@ suite('the memory of request bodies', ({ test }) => {
       expect.is(await trySet(fixture, 10_000), 200)
     }))
 
-  test('is not asked for a body that could never fit, which gets 413', () =>
+  test('is not reserved for a body that could never fit, which gets 413', () =>
     withFixture({ bodiesBytesMax: 300_000 }, async (fixture) => {
       const client = new RawClient(fixture.port).send(setOf(300_001).subarray(0, 1000))
       expect.is((await client.answer()).status, 413)
       client.close()
     }))
 
-  test('counts until the request is answered, even if the client disconnects earlier', () =>
+  test('counts until the request has completed, even if the client disconnects earlier', () =>
     withFixture({ bodiesBytesMax: 10_000 }, async (fixture) => {
       const { node, port } = fixture
       node.mode = { kind: 'never' }
@@ -121,7 +121,7 @@ suite('the memory of request bodies', ({ test }) => {
     }))
 })
 
-suite('the memory of large answers', ({ test }) => {
+suite('the memory of large responses', ({ test }) => {
   const SIZE = 1024 * 1024
 
   test('is limited: more bytes are 429, until the readers that use them have disconnected', () =>
@@ -129,7 +129,7 @@ suite('the memory of large answers', ({ test }) => {
       const { port } = fixture
       const setter = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`))
       expect.is((await setter.answer()).status, 200)
-      // Two clients, because the server reads no further request from a client that does not read its answers.
+      // Two clients, because the server reads no further request from a client that does not read its responses.
       const stalled = [new RawClient(port), new RawClient(port)]
       for (const client of stalled) client.socket.pause()
       const read = async (): Promise<number> => {
@@ -149,7 +149,7 @@ suite('the memory of large answers', ({ test }) => {
       setter.close()
     }))
 
-  test('is freed if the client disconnects while the answers wait for another one', () =>
+  test('is freed if the client disconnects while the responses wait for another one', () =>
     withFixture({ answersBytesMax: SIZE * 2 }, async ({ port, node }) => {
       const other = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`))
       expect.is((await other.answer()).status, 200)
@@ -181,7 +181,7 @@ suite('the memory of large answers', ({ test }) => {
       }
     }))
 
-  test('is used only for a limited time, which begins when the answers before are sent', () =>
+  test('is used only for a limited time, which begins when the responses before are sent', () =>
     withFixture({ answerTimeoutMs: 100 }, async ({ port, node }) => {
       for (const first of ['', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n']) {
         node.mode = { kind: 'at-once' }
@@ -201,7 +201,7 @@ suite('the memory of large answers', ({ test }) => {
       }
     }))
 
-  test('is used for a limited time, which starts again whenever an earlier answer has been read', () => {
+  test('is used for a limited time, which starts again whenever an earlier response has been read', () => {
     const connection = new Connections().open(new Socket())
     const shared = { answers: new Budget(RESOURCES.answerBytes, 2), options: httpOptionsDefault }
     const client = new Client('one')
@@ -245,7 +245,7 @@ suite('the memory of large answers', ({ test }) => {
     }))
 })
 
-suite('the memory of small answers', ({ test }) => {
+suite('the memory of small responses', ({ test }) => {
   for (const [way, first] of [
     ['fast path', ''],
     ['node:http', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n']

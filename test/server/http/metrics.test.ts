@@ -40,7 +40,7 @@ suite('/metrics', ({ test }) => {
       expect.is(after.has(EXPIRY), false)
     }))
 
-  test('answers while the node starts, and says that it is not ready', () =>
+  test('responds while the node starts, and says that it is not ready', () =>
     withFixture({}, async ({ url, node }) => {
       Object.assign(node, { status: () => undefined })
       const samples = await scrape(url)

@@ -9,8 +9,8 @@ import { RawClient, post } from './fixture.js'
 import { until } from '../../waiting.js'
 
 /**
- * A stand-in for future middlewares (access tokens, quotas, metrics). It refuses requests without the right token, and
- * records all answers.
+ * A stand-in for future middlewares (access tokens, quotas, metrics). It rejects requests without the right token, and
+ * records all responses.
  */
 class Planted implements Middleware {
   readonly answered: string[] = []
@@ -65,7 +65,7 @@ const get = (line: string, headers: Readonly<Record<string, string>> = {}): stri
 const chunked = 'POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nd\r\nkey=a&value=b\r\n0\r\n\r\n'
 
 suite('a middleware', ({ test }) => {
-  test('can refuse, count and measure the requests of both paths', () =>
+  test('can reject, count and measure the requests of both paths', () =>
     withPlanted(async ({ planted, node, port }) => {
       const asked = [
         // served by the fast path, which bypasses node:http

@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream'
 import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 
-/** Notes the calls of the methods that only a socket has. */
+/** Records the calls of the methods that only a socket has. */
 class NotingStream extends Duplex {
   readonly calls: string[] = []
   override _read(): void {}
@@ -19,13 +19,13 @@ class NotingStream extends Duplex {
   }
 }
 
-// What `HttpStream` and `HttpServer` rely on, and node:http does not document.
+// Tests undocumented behaviour of node:http on which `HttpStream` and `HttpServer` rely.
 suite('node:http with a stream instead of a socket', ({ test }) => {
   for (const [connection, method] of [
     ['keep-alive', 'setTimeout'],
     ['close', 'destroySoon']
   ] as const)
-    test(`calls ${method} after an answer with Connection: ${connection}`, async () => {
+    test(`calls ${method} after a response with Connection: ${connection}`, async () => {
       const stream = new NotingStream()
       createServer((_request, response) => response.end()).emit('connection', stream)
       stream.push(`GET / HTTP/1.1\r\nHost: a\r\nConnection: ${connection}\r\n\r\n`)

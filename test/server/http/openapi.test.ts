@@ -54,7 +54,7 @@ function encodeBody([type, example]: readonly [string, unknown]): Blob | FormDat
 }
 
 /**
- * Sends a request with the examples of what `call` does not give, and checks the answer against the document. Returns
+ * Sends a request with the examples of what `call` does not give, and checks the response against the document. Returns
  * the status.
  */
 async function send(base: string, method: string, path: string, call: Call): Promise<number> {
@@ -128,12 +128,12 @@ async function itemsOf(response: Response, type: string, what: string): Promise<
 
 /**
  * The plain request, and one more for each example of an optional parameter, each kind of body, and each kind of
- * answer.
+ * response.
  */
 function documentedCalls({ operationId, parameters, requestBody, responses }: Operation): Call[] {
   const optional = parameters.filter(({ required, example }) => required !== true && example !== undefined)
   const withParameter = ({ name, example }: Parameter): Call => ({ given: { [name]: example } })
-  // This operation refuses a request that does not say what to delete.
+  // This operation rejects a request that does not say what to delete.
   if (operationId === 'deleteKeys')
     return [{ prefix: 'gr', timeout: 10_000 }, { key: 'greeting' }, { db: 7, all: true }, { db: 'all', all: true }].map(
       (given) => ({ given })
@@ -175,7 +175,7 @@ suite('/openapi.json', ({ test, before, after }) => {
     }
   })
 
-  test('describes the answers that differ from the usual one', async () => {
+  test('describes the responses that differ from the usual one', async () => {
     const batch = (example: object): Call => ({ body: ['application/json', example] })
     const addToText = [
       { op: 'set', key: 'text', value: '/w==', encoding: 'base64' },
@@ -198,13 +198,13 @@ suite('/openapi.json', ({ test, before, after }) => {
 
   for (const [path, byMethod] of Object.entries(paths)) {
     for (const [method, operation] of Object.entries(byMethod)) {
-      test(`${method.toUpperCase()} ${path}: each documented request gets a documented answer`, async () => {
+      test(`${method.toUpperCase()} ${path}: each documented request gets a documented response`, async () => {
         await send(node.http, 'put', '/v1/kv/{key}', {})
         const statuses: number[] = []
         for (const call of documentedCalls(operation)) statuses.push(await send(node.http, method, path, call))
-        // A cluster of one node has to refuse most changes. `cluster-changes.test.ts` and `plans.test.ts` have their
-        // other answers. Nor has it a fault lab; `test/client/lab/process/local.test.ts` holds the answers of one
-        // against the document. An export's id comes from an earlier answer; `test/client/backup` reads real ones.
+        // A cluster of one node has to reject most changes. `cluster-changes.test.ts` and `plans.test.ts` have their
+        // other responses. Nor has it a fault lab; `test/client/lab/process/local.test.ts` checks the responses of one
+        // against the document. An export's id comes from an earlier response; `test/client/backup` reads real ones.
         if (
           !(method === 'post' ? path.startsWith('/v1/cluster/') : path === '/v1/exports') &&
           !path.startsWith('/v1/lab/')

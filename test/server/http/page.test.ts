@@ -8,7 +8,7 @@ import { type RawAnswer, RawClient } from './fixture.js'
 const BROWSER = { Accept: 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8' }
 const LINK = { ...BROWSER, 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'navigate' }
 
-suite('the files of the page', ({ before, after, test }) => {
+suite('the files of the web UI', ({ before, after, test }) => {
   const node = new FakeNode()
   const server = createHttpServer(node, httpOptionsDefault, silentLogger, [new WebPages([], [])])
   let port = 0

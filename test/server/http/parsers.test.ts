@@ -42,7 +42,7 @@ suite('content types', ({ test }) => {
     expect.is(bodyFormat(undefined, 'identity'), 'form')
   })
 
-  test('other types and compressed bodies are refused', () => {
+  test('other types and compressed bodies are rejected', () => {
     for (const contentType of ['text/plain', 'multipart/mixed; boundary=x', 'application/jsonx']) {
       expect.is(refusal(bodyFormat(contentType, undefined))['code'], 'unsupported_media_type', contentType)
     }
@@ -127,7 +127,7 @@ suite('fields', ({ test }) => {
     })
   })
 
-  test('a timeout is a whole number of milliseconds from 1 to 60000', () => {
+  test('a timeout is an integer number of milliseconds from 1 to 60000', () => {
     expect.is(checkTimeout(undefined, 4321), 4321)
     expect.is(checkTimeout(Buffer.from('1'), 5000), 1)
     expect.is(checkTimeout(Buffer.from('60000'), 5000), 60_000)
@@ -170,7 +170,7 @@ suite('JSON bodies', ({ test }) => {
     expect.equal(parseJsonDelete(Buffer.from('{"key":"a"}')), Buffer.from('a'))
   })
 
-  test('an invalid body is refused with the name of the field', () => {
+  test('an invalid body is rejected with the name of the field', () => {
     const table: Array<[string, string]> = [
       ['', 'body'],
       ['{', 'body'],
@@ -222,7 +222,7 @@ suite('JSON bodies', ({ test }) => {
     expect.is(refusal(parseJsonSet(Buffer.from('{"key":"a\\"')))['field'], 'body')
   })
 
-  test('megabytes of brackets, fields, strings or escapes are refused or read within a moment', () => {
+  test('megabytes of brackets, fields, strings or escapes are rejected or read within a moment', () => {
     const size = 6 * 1024 * 1024
     const fields = Array.from({ length: 400_000 }, (_, index) => `"f${index}":0`).join()
     const bodies = [

@@ -64,7 +64,7 @@ suite('scaling over HTTP', ({ test, before, after, beforeEach }) => {
     )
   })
 
-  test('a number that is no power of two is refused with the nearest ones, and no plan is started', async () => {
+  test('a number that is no power of two is rejected with the nearest ones, and no plan is started', async () => {
     for (const [path, init, message] of [
       [
         'scale?partitions=6',
@@ -94,7 +94,7 @@ suite('scaling over HTTP', ({ test, before, after, beforeEach }) => {
     expect.equal(fixture.node.calls, [])
   })
 
-  test('a refusal has its status and the reason', async () => {
+  test('a rejection has its status and the reason', async () => {
     fixture.node.mode = { kind: 'fails', detail: { code: 'change_refused', reason: 'a plan runs already' } }
     for (const [path, init] of [['scale?partitions=8'], ['cancel'], ['plan', {}]] as const) {
       const answer = await ask(path, init)

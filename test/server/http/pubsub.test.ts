@@ -57,7 +57,7 @@ suite('channels over HTTP', ({ test }) => {
       await until('the subscription is gone', () => pubsub.subscriberCount(NEWS) === 0)
     }))
 
-  test('cut off a subscriber that does not read, after a gapless beginning, and no other', () =>
+  test('disconnect a subscriber that does not read, after a gapless beginning, and no other', () =>
     withFixture({ answersBytesMax: 1024 * 1024 }, async ({ url, node: { pubsub } }) => {
       const open = async (): Promise<EventReader> => new EventReader(await fetch(`${url}/v1/subscribe?channel=news`))
       const [slow, fast] = [await open(), await open()]
@@ -76,7 +76,7 @@ suite('channels over HTTP', ({ test }) => {
       await fast.close()
     }))
 
-  test('refuse what is wrong, and say where', () =>
+  test('reject invalid requests, and say where the error is', () =>
     withFixture({}, async ({ url }) => {
       const many = JSON.stringify({ messages: Array.from({ length: 129 }, () => ({ channel: 'a', value: '' })) })
       for (const [path, body, message] of [

@@ -6,8 +6,8 @@ import type { RunningNode } from '../../../src/program/start-node.js'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 
 /**
- * Starts a whole node in this process, with a real disk and real ports, and waits until its cluster takes every kind of
- * request.
+ * Starts a complete node in this process, with a real disk and real ports, and waits until its cluster accepts every
+ * kind of request.
  */
 export async function startRealNode(name = 'node1', ...flags: string[]): Promise<RunningNode> {
   const command = parseCommandLine(

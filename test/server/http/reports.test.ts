@@ -52,7 +52,7 @@ suite('reports', ({ test, before, after }) => {
     expect.equal(partitions[0]?.['slaves'], ['node2'])
   })
 
-  test('the other members are asked for the partitions, and for the members only with ?verbose', async () => {
+  test('the other members are queried for the partitions, and for the members only with ?verbose', async () => {
     const first = async (path: string, list: string): Promise<Record<string, unknown>> =>
       ((await read(path))[list] as Array<Record<string, unknown>>)[0] ?? {}
     expect.is((await first('/v1/partitions', 'partitions'))['masterState'], 'unknown')

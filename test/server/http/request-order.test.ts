@@ -95,12 +95,12 @@ suite('pipelined requests on one connection', ({ test }) => {
     expect.equal(begun, ['a0', '!1', 'b2', 'C3'])
   })
 
-  test('are not all compared with each other again after each answer', () => {
+  test('are not all compared with each other again after each response', () => {
     const keys = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'
     const { begun, settle, keyReads } = begin(keys + 'Z'.repeat(100))
     for (let place = 0; place < 25; place++) settle(place)
     expect.is(begun.length, 26)
-    expect.ok(keyReads() < 25_000, `${keyReads()} reads`) // comparing all pairs after each answer would take over 100,000 reads
+    expect.ok(keyReads() < 25_000, `${keyReads()} reads`) // comparing all pairs after each response would take over 100,000 reads
     for (let place = 25; place < 125; place++) settle(place)
     expect.equal(begun.slice(-2), ['Z124', 'Z125'])
   })
@@ -109,7 +109,7 @@ suite('pipelined requests on one connection', ({ test }) => {
     ['fast path', ''],
     ['node:http', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n']
   ] as const) {
-    test(`are all answered, even if an exception is thrown when one of them starts, through the ${way}`, () =>
+    test(`all get responses, even if an exception is thrown when one of them starts, through the ${way}`, () =>
       withFixture({}, async ({ port, node, log }) => {
         const client = new RawClient(port)
         if (first !== '') await client.send(first).answer()
@@ -159,7 +159,7 @@ suite('pipelined requests on one connection', ({ test }) => {
       }))
   }
 
-  test('do not start a change of the cluster before the earlier writes are answered', () =>
+  test('do not start a change of the cluster before the earlier writes have completed', () =>
     withFixture({}, async ({ port, node }) => {
       const client = new RawClient(port)
       await client.send('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n').answer()

@@ -42,7 +42,7 @@ suite('the fields of a route', ({ test, before, after }) => {
     expect.match(await refusalOf('POST /v1/cluster/revoke', { member: 'a', force: true, timeout: 0 }), /^timeout:/)
   })
 
-  test('schemas refuse in the same words as the parsers of the frequent routes', async () => {
+  test('schemas reject in the same words as the parsers of the frequent routes', async () => {
     for (const field of ['timeout=0', 'timeout=60001', 'timeout=1.5', 'timeout=', 'consistency=x', 'db=-1', 'db=1e3'])
       expect.is(await refusalOf(`GET /v1/kv?${field}`), await refusalOf(`GET /v1/kv/a?${field}`))
   })

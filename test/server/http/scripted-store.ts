@@ -3,7 +3,7 @@ import { until } from '../../waiting.js'
 
 type CallOf<Name> = Extract<StoreCall, { call: Name }>
 
-/** A store whose calls the test answers by hand, or by setting `onCall`. */
+/** A store whose calls the test completes by hand, or by setting `onCall`. */
 export class ScriptedStore {
   readonly calls: StoreCall[] = []
   onCall: (call: StoreCall) => void = () => {}

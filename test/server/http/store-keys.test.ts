@@ -27,7 +27,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
   })
   afterEach(() => fixture.server.stop(0))
 
-  /** Sends a request, and answers the transaction that it becomes. */
+  /** Sends a request, and completes the resulting transaction with the given result. */
   async function ask(
     path: string,
     init: RequestInit,
@@ -116,7 +116,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal(fixture.node.calls, [])
   })
 
-  test('a write whose first answer is lost is a success that says so', async () => {
+  test('a write whose first response is lost is a success that says so', async () => {
     for (const [path, init] of [
       ['/v1/kv/a', { method: 'PUT' }],
       ['/v1/kv/a', { method: 'DELETE' }],
@@ -153,13 +153,13 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     }
   })
 
-  test('a waiting read reads again when its watch has begun and at each change, and is answered by the first news', async () => {
+  test('a long-poll read reads again when its watch has begun and at each change, and returns the first new state', async () => {
     const { scripted } = fixture.node
     const asked = fetch(`${fixture.url}/v1/kv/a?db=1&wait=600`, { headers: { 'if-none-match': '"4"' } })
     ;(await scripted.next('transact')).answer(valueAt(4))
     const { reader } = await scripted.watch({ kind: 'mark', position: '4' }, { kind: 'mark', position: '4' })
     const second = await scripted.next('transact')
-    // While the second read is in progress, which may miss the change.
+    // This change arrives during the second read, which may miss it.
     reader.event({ kind: 'changes', changes: [], position: '5' })
     second.answer(valueAt(4))
     ;(await scripted.next('transact')).answer(committed({ kind: 'missing' }))
@@ -170,7 +170,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     )
   })
 
-  test('a waiting read gets what it last found when its time is over or the server stops, and survives the end of its watch', async () => {
+  test('a long-poll read gets what it last found when it times out or the server stops, and survives the end of its watch', async () => {
     const { scripted } = fixture.node
     let watchCount = 0
     scripted.onCall = (call) => {
@@ -189,7 +189,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.is(watchCount, 3)
   })
 
-  test('a waiting read learns that its key has ended although the watch is silent, also after the key was renewed', async () => {
+  test('a long-poll read learns that its key has expired although the watch is silent, also after the key was renewed', async () => {
     await fixture.server.stop(0)
     fixture = await startFixture({ timeMs: () => 1000 })
     const { scripted } = fixture.node
@@ -202,7 +202,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.is((await fetch(`${fixture.url}/v1/kv/a?db=1&wait=5`, { headers: { 'if-none-match': '"4"' } })).status, 404)
   })
 
-  test('a local waiting read does not take the past of a lagging replica for news', async () => {
+  test("a local long-poll read does not mistake a lagging replica's old state for a change", async () => {
     const { scripted } = fixture.node
     const wait = (): Promise<Response> =>
       fetch(`${fixture.url}/v1/kv/a?db=1&wait=600&consistency=local`, { headers: { 'if-none-match': '"4"' } })
@@ -223,7 +223,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal([only.options.consistency, (await asked).status], ['local', 200])
   })
 
-  test('a waiting read for a missing key ends its watch when the client is gone', async () => {
+  test('a long-poll read for a missing key ends its watch when the client is gone', async () => {
     const { scripted } = fixture.node
     const client = new RawClient(fixture.port).send('GET /v1/kv/a?wait=600 HTTP/1.1\r\nHost: x\r\n\r\n')
     await scripted.watch()
@@ -272,7 +272,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     )
   })
 
-  test('a batch passes on its idempotency key, and a renewed key is answered with its own revision, which is a fencing token', async () => {
+  test('a batch passes on its idempotency key, and a renewed key is returned with its own revision, which is a fencing token', async () => {
     const init = batchOf({ operations: [{ op: 'expire', key: 'lock', ttl: 1 }] }, { 'idempotency-key': 'once' })
     const { transaction, text } = await ask(
       '/v1/batch',
@@ -329,7 +329,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     )
   })
 
-  test('a DELETE with a chunked body is refused, unless that body is empty', async () => {
+  test('a DELETE with a chunked body is rejected, unless that body is empty', async () => {
     const chunked = (target: string, chunks: string): string =>
       `DELETE ${target} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n${chunks}0\r\n\r\n`
     fixture.node.scripted.onCall = (call) => {
@@ -345,7 +345,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.is((await client.send(chunked('/v1/kv/a', '')).answer()).status, 200)
   })
 
-  test('two Idempotency-Key headers are refused, but one may have a comma', async () => {
+  test('two Idempotency-Key headers are rejected, but one may have a comma', async () => {
     const client = new RawClient(fixture.port).send(
       'DELETE /v1/kv/a HTTP/1.1\r\nHost: x\r\nIdempotency-Key: a\r\nidempotency-key: b\r\n\r\n'
     )
@@ -524,7 +524,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal([fixture.node.scripted.calls, fixture.node.calls], [[], []])
   })
 
-  test('a pipelined read waits for a batch before it, and a batch in progress is unknown if the server gives up', async () => {
+  test('a pipelined read waits for a batch before it, and a batch in progress is unknown if the server aborts it', async () => {
     const body = JSON.stringify({
       operations: [
         { op: 'add', key: 'a' },
@@ -598,7 +598,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     )
   })
 
-  test('they include the errors inside an answer of /v1/transactions', async () => {
+  test('they include the errors inside a response of /v1/transactions', async () => {
     const headers = { 'content-type': 'application/json' }
     await (
       await fetch(`${fixture.url}/v1/transactions`, { method: 'POST', headers, body: '{"transactions":[1,2]}' })

@@ -36,7 +36,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
     return { id: event?.id, text: JSON.stringify(event?.data) }
   }
 
-  /** The lines of the answer, by index. */
+  /** Sends a batch of transactions, and returns the lines of the response by index. */
   const joined = async (transactions: readonly unknown[], session = 'session-of-the-test'): Promise<Line[]> => {
     const response = await ask('POST', 'transactions', JSON.stringify({ session, transactions }))
     expect.is(response.headers.get('content-type'), 'application/x-ndjson')
@@ -66,7 +66,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
     expect.equal([await add(1, { slot: 1 }), await add(1, { session: 'another-session-of-it' })], ['3', '4'])
   })
 
-  test('each joined transaction succeeds or fails alone', async () => {
+  test('each batched transaction succeeds or fails alone', async () => {
     const set = { op: 'set', key: 'alone', value: 'text' }
     const lines = await joined([
       { slot: 7, sequence: 1, operations: [set] },
@@ -91,7 +91,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
       expect.is((await ask('POST', 'transactions', JSON.stringify(body))).status, status)
   })
 
-  test('a thousand joined reads are all answered, also if some values are large', async () => {
+  test('a thousand batched reads are all served, also if some values are large', async () => {
     await ask('PUT', 'kv/large', 'x'.repeat(100_000))
     const keys = Array.from({ length: 1000 }, (_, index) => (index % 20 === 0 ? 'large' : 'never'))
     const lines = await joined(keys.map((key) => ({ operations: [{ op: 'get', key }] })))
@@ -101,7 +101,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
     )
   })
 
-  test('a waiting read sees a key come, change and end', async () => {
+  test('a long-poll read sees a key appear, change and expire', async () => {
     const created = ask('GET', 'kv/waited?wait=60')
     await ask('PUT', 'kv/waited', 'first')
     const etag = (await created).headers.get('etag') ?? ''
@@ -143,7 +143,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
     expect.is((await fetch(`${node.http}/get?key=%FF%00`)).status, 200)
   })
 
-  test('what the node refuses has the status of the contract', async () => {
+  test('what the node rejects has the status of the contract', async () => {
     await ask('PUT', 'kv/text', 'abc', { 'idempotency-key': 'k' })
     const table: Array<[Response, number, RegExp]> = [
       [
@@ -171,7 +171,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
     expect.is(await (await ask('GET', 'kv/text')).text(), 'abc')
   })
 
-  test('a cursor and a position of another cluster are refused', async () => {
+  test('a cursor and a position of another cluster are rejected', async () => {
     const other = await startRealNode('node1', '--partitions', '4')
     try {
       const reader = new EventReader(await ask('GET', 'watch?prefix=own/'))

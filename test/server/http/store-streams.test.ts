@@ -32,7 +32,7 @@ function stalledClient(port: number, path: string): RawClient {
 }
 
 suite('scans and clears over HTTP', ({ test }) => {
-  test('a stream is refused over HTTP/1.0, where a client could not tell its end from a crash', () =>
+  test('a stream is rejected over HTTP/1.0, where a client could not tell its end from a crash', () =>
     withFixture({}, async ({ port }) => {
       const { status, body } = await new RawClient(port)
         .send('GET /v1/kv HTTP/1.0\r\nAccept: application/x-ndjson\r\n\r\n')
@@ -112,7 +112,7 @@ suite('scans and clears over HTTP', ({ test }) => {
       while ((await fetch(`${url}/v1/kv`)).status === 429) await pause(5)
     }))
 
-  test('a clear deletes a whole database only if it is asked to', () =>
+  test('a clear deletes a whole database only on explicit request', () =>
     withFixture({}, async ({ url, node }) => {
       for (const query of [
         '',
@@ -246,7 +246,7 @@ suite('watches over HTTP', ({ test }) => {
       await asked
     }))
 
-  test('a silent reset has signs of life, until current', () =>
+  test('a silent reset sends keep-alives until it is current', () =>
     withFixture({ checkIntervalMs: 5 }, async ({ port, node }) => {
       const client = stalledClient(port, '/v1/watch?since=start')
       client.socket.resume()
@@ -260,7 +260,7 @@ suite('watches over HTTP', ({ test }) => {
       client.close()
     }))
 
-  test('a watch that is refused is an ordinary error', () =>
+  test('a watch that is rejected is an ordinary error', () =>
     withFixture({}, async ({ url, node }) => {
       const asked = fetch(`${url}/v1/watch`)
       await node.scripted.watch({
@@ -283,7 +283,7 @@ suite('watches over HTTP', ({ test }) => {
       await stopped
     }))
 
-  test('a reader that is behind stops the events, and gets them again when it has read, or its position when it is cut off', () =>
+  test('a reader that is behind stops the events, and gets them again when it has read, or its position when it is disconnected', () =>
     withFixture({}, async ({ port, node }) => {
       const client = stalledClient(port, '/v1/watch')
       const { reader } = await node.scripted.watch(mark)
@@ -306,7 +306,7 @@ suite('watches over HTTP', ({ test }) => {
       client.close()
     }))
 
-  test('an event is encoded once, and counts once against the limit for answers, however many readers it has', () =>
+  test('an event is encoded once, and counts once against the limit for responses, however many readers it has', () =>
     withFixture({ answersBytesMax: 1.5 * MIB }, async ({ url, node }) => {
       const large = change(Buffer.alloc(MIB, 'v'))
       expect.is(changesData([large]), changesData([large]))
@@ -326,7 +326,7 @@ suite('watches over HTTP', ({ test }) => {
         )
     }))
 
-  test('an event or a page that alone exceeds the limit for answers is sent, or its client could never get past it', () =>
+  test('an event or a page that alone exceeds the limit for responses is sent, or its client could never get past it', () =>
     withFixture({ answersBytesMax: MIB }, async ({ url, node }) => {
       const value = Buffer.alloc(MIB, 'v')
       const asked = fetch(`${url}/v1/watch`)

@@ -59,7 +59,7 @@ suite('web pages', ({ test }) => {
       }
     }))
 
-  test('that are refused are named in the error, or the error says that they hide their origin', () =>
+  test('that are rejected are named in the error, or the error says that they hide their origin', () =>
     withPages([], async (_ask, client) => {
       for (const [header, named] of [
         ['Origin: http://a.example', 'http://a.example'],
@@ -144,7 +144,7 @@ suite('web pages', ({ test }) => {
     expect.is(headers.get('access-control-allow-origin'), SHOP)
   })
 
-  test('that are allowed can read all answers including errors, and learn what they may send', () =>
+  test('that are allowed can read all responses including errors, and learn what they may send', () =>
     withPages([SHOP], async (ask, client) => {
       const headersOf = async (
         line: string,
@@ -219,7 +219,7 @@ suite('web pages', ({ test }) => {
       expect.is(await ask({ Origin: 'http://shop.example' }), 403)
     }))
 
-  test('are refused for a `Referer` that is no URL, also when the check has been optimized', () => {
+  test('are rejected for a `Referer` that is no URL, also when the check has been optimized', () => {
     const pages = new WebPages([], [])
     // The bytes of this host name would be valid as UTF-8, but headers are Latin-1.
     const headers: Record<string, string> = {

@@ -16,7 +16,8 @@ async function activityAt(world: World, name: string, withinMs: number): Promise
 }
 
 /**
- * Counts the questions that reach a node. With `isOld` they are dropped, as by a version that skips unknown messages.
+ * Counts the activity RPCs that reach a node. With `isOld` they are dropped, as by a version that skips unknown
+ * messages.
  */
 function watchQuestions(world: World, name: string): { count: number; isOld: boolean } {
   const { driver } = world.node(name)
@@ -75,7 +76,7 @@ suite('the activity of a cluster', ({ test }) => {
     expect.is(nodes[2]?.rates?.writeMs, undefined)
   })
 
-  test('costs one question a second however many clients ask, none while no client asks, and a silent member delays one round', async () => {
+  test('costs one RPC a second however many clients poll, none while no client polls, and an unresponsive member delays one round', async () => {
     const world = await grown('activity rounds', 'abc', 1)
     const questions = watchQuestions(world, 'b')
     await world.run(3000)

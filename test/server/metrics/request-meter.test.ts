@@ -14,7 +14,7 @@ const get = (key: string, arrivedMs: number, answer: unknown = { kind: 'missing'
   answer
 })
 
-/** What another node would make of it. */
+/** The activity report that another node would build from this meter. */
 function reportOf(meter: RequestMeter, nowMs: number): ActivityReport {
   const [reply] = decodeClusterFrame(
     encodeClusterFrame([{ kind: 'activity-reply', id: 1, activity: meter.activity(map, nowMs) }])

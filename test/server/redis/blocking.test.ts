@@ -1,4 +1,4 @@
-/** The port's part in blocking commands. `test/node/` has their order, and failovers. */
+/** Tests the Redis front end's part in blocking commands. `test/node/` tests their ordering and failovers. */
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { converse, startRedis } from './fixture.js'
@@ -57,7 +57,7 @@ suite('a Redis command that blocks', ({ test, before, after, beforeEach }) => {
     }
   })
 
-  test('gets null when its time is over, and at once in a transaction', async () => {
+  test('gets null when it times out, and at once in a transaction', async () => {
     const client = await blocked('BZPOPMIN z 1.5')
     fixture.node.advance(2000)
     expect.is(await client.reply(), 'nil[]')

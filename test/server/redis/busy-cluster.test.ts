@@ -11,7 +11,7 @@ const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
 const keyCount = (calls: readonly StoreCall[]): number =>
   calls.reduce((count, { transaction }) => count + (transaction?.operations.length ?? 0), 0)
 
-/** Sends commands on a new connection, and waits until the node has taken them all and begun what it will. */
+/** Sends commands on a new connection, and waits until the node has read them all and started as many as it will. */
 async function taken(
   { connect, redis }: RedisFixture,
   commands: ReadonlyArray<string | string[]>
@@ -61,7 +61,7 @@ suite('Redis writes in a cluster that is busy', ({ test }) => {
     }))
 })
 
-suite('the limit of Redis writes under way', ({ test }) => {
+suite('the limit of Redis writes in flight', ({ test }) => {
   /**
    * Fills the budget again and again, for a cluster that does this many writes in a second.
    * @returns the ms that each round took
@@ -78,7 +78,7 @@ suite('the limit of Redis writes under way', ({ test }) => {
     })
   }
 
-  test('follows what the cluster does in a tenth of the timeout, and begins anew after a rest', () => {
+  test('follows what the cluster does in a tenth of the timeout, and resets after an idle period', () => {
     const [budget, clock] = [new WriteBudget(5000), { ms: 0 }]
     expect.equal(rounds(budget, clock, 4000).slice(0, 6), [32, 64, 128, 256, 500, 500])
     expect.equal(rounds(budget, clock, 1000).slice(0, 3), [2000, 128, 256])

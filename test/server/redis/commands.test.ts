@@ -17,12 +17,12 @@ const [CROSSSLOT, EXECABORT, TOO_LONG, BAD_TIME] = [
   /^-LIMIT string exceeds maximum allowed size/,
   /^-ERR invalid expire time in/
 ]
-/** What is left of 100 s, in ms. The simulated clock moves a little with each command. */
+/** Matches the remainder of a 100 s TTL, in ms. The simulated clock moves a little with each command. */
 const LEFT = '(?:99\\d{3}|100000)'
 const MIB = 'v'.repeat(1024 * 1024)
 const numbered = (count: number, prefix = 'k'): string[] => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 
-/** Each begins in an empty database 1. */
+/** Each dialogue begins in an empty database 1. */
 const DIALOGUES: Readonly<Record<string, Dialogue>> = {
   'SET has conditions, and returns the old value': [
     ['SET a 1 XX', 'nil'],
@@ -436,7 +436,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['SELECT 0', OK],
     ['LMOVE a b LEFT LEFT', /^-CROSSSLOT .*across partitions.* redis:\/\/127\.0\.0\.1:\d+\/1 /],
     ['BLPOP a b 0', CROSSSLOT],
-    // In UTF-8, this key's letter has no byte of a line break. Its code point has.
+    // This key's code point contains the byte CR (0x0d), but its UTF-8 encoding does not.
     [['RENAME', Buffer.from('\u010d'), 'b'], /give "\xc4\x8d" and "b"/]
   ]
 }
@@ -461,7 +461,7 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
 
   for (const [name, dialogue] of Object.entries(DIALOGUES)) test(name, () => converse(client, dialogue))
 
-  test('EXEC fails if another client has changed a watched key or its expiry, or the key has ended', async () => {
+  test('EXEC fails if another client has changed a watched key or its expiry, or the key has expired', async () => {
     const other = fixture.connect()
     await other.ask('SELECT 1')
     const table = [

@@ -66,7 +66,7 @@ suite('the ports for Redis clients', ({ test }) => {
       ])
     }))
 
-  test('a protocol error, QUIT and a refused SELECT close the connection after the earlier replies', () =>
+  test('a protocol error, QUIT and a rejected SELECT close the connection after the earlier replies', () =>
     withRedis({}, async ({ connect }) => {
       for (const [last, reply] of [
         ['*1\r\n$x\r\n', '-ERR Protocol error: invalid bulk length'],
@@ -78,7 +78,7 @@ suite('the ports for Redis clients', ({ test }) => {
       }
     }))
 
-  test('a client that has ended its half gets all replies, each in the protocol of its time', () =>
+  test('a client that has half-closed its connection gets all replies, each in the protocol of its time', () =>
     withRedis({}, async ({ connect }) => {
       const client = connect()
       client.socket.end(encoded('GET a', 'HELLO 3', 'GET a', 'RESET', 'GET a'))
@@ -103,7 +103,7 @@ suite('the ports for Redis clients', ({ test }) => {
       ])
     }))
 
-  test('a stopping server answers what it has read, and gives UNKNOWN to what takes too long', () =>
+  test('a stopping server replies to what it has read, and gives UNKNOWN to what takes too long', () =>
     withRedis({}, async ({ connect, node, redis, ownPort }) => {
       const idle = connect()
       await idle.ask('PING')
@@ -126,7 +126,7 @@ suite('the ports for Redis clients', ({ test }) => {
 })
 
 suite('pipelines and their memory', ({ test }) => {
-  test('commands on many keys go to the store together, and are answered in their order', () =>
+  test('commands on many keys go to the store together, and get their replies in order', () =>
     withRedis({}, async ({ connect, node }) => {
       node.hold()
       const client = connect().send('INCRBY a 1', 'PING', 'INCRBY b 2', 'INCRBY c 3')
@@ -191,7 +191,7 @@ suite('pipelines and their memory', ({ test }) => {
       expect.is(await client.reply(), '1')
     }))
 
-  test('reads that share a transaction are put off one by one if their replies have no capacity', () =>
+  test('reads that share a transaction are deferred one by one if their replies have no capacity', () =>
     withRedis({ repliesBytesMax: 256 * KIB, database: 1 }, async ({ connect, node, redis }) => {
       const client = connect()
       const values = times(6, (at) => String(at).repeat(100 * KIB))
@@ -238,7 +238,7 @@ suite('pipelines and their memory', ({ test }) => {
       expect.is(await client.ask('EXISTS a b'), '0')
     }))
 
-  test('one connection has about 4 MiB of commands under way, those of its transactions included', () =>
+  test('one connection has about 4 MiB of commands in flight, those of its transactions included', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       node.hold()
       const replies = connect().pipeline(times(14, () => ['MULTI', ['SET', 'a', 'v'.repeat(MIB / 2)], 'EXEC']).flat())
@@ -282,7 +282,7 @@ suite('pipelines and their memory', ({ test }) => {
       expect.match(log.join(), /are disconnected/)
     }))
 
-  test('the commands of a client that has gone are carried out, and its transaction is not', () =>
+  test('the commands of a client that has gone are executed, and its transaction is not', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       node.hold()
       const client = connect().send('SET a 1', 'GET a', 'INCR a', 'MULTI', ['SET', 'a', 'v'.repeat(20 * KIB)])

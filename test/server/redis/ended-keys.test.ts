@@ -25,7 +25,7 @@ suite('listings of a Redis client', ({ test }) => {
       }
     }))
 
-  test('keep a key that has ended only by the wrong clock of this node', () =>
+  test('keep a key that has expired only by the wrong clock of this node', () =>
     withRedis({}, async ({ connect, node }) => {
       const client = connect()
       await converse(client, [['SET stays 1 EX 100', '+OK']])

@@ -39,7 +39,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       expect.match((await client.replies(3)).join('\n'), /^nil\n-UNKNOWN .*\n-UNKNOWN /)
     }))
 
-  test('SCAN does not end at a page that got nowhere', () =>
+  test('SCAN does not end at a page that made no progress', () =>
     withRedis({}, async ({ connect, node }) => {
       const client = connect()
       await client.ask('SET a 1')
@@ -97,7 +97,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       }
     }))
 
-  test('a call that the node refuses for now is repeated', () =>
+  test('a call that the node rejects temporarily is retried', () =>
     withRedis({}, async ({ connect, node }) => {
       const refusals: KvErrorDetail[] = [OVERLOADED, { code: 'not_ready', reason: '' }]
       node.onCall = (call) => {
@@ -125,7 +125,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       expect.match(await connect().ask('MSET a 1 b 2'), /^-UNKNOWN 0 of 2/)
     }))
 
-  test('a write whose results were lost in a failover says that it was carried out', () =>
+  test('a write whose results were lost in a failover says that it was executed', () =>
     withRedis({ database: 1 }, async ({ connect, node }) => {
       node.onCall = (call) => {
         call.answer({ kind: 'committed', revision: 1, results: undefined, ageMsMax: 0 })
@@ -158,7 +158,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       }
     }))
 
-  test('EXEC is refused after a WATCH that failed, even if another succeeded', () =>
+  test('EXEC is rejected after a WATCH that failed, even if another succeeded', () =>
     withRedis({}, async ({ connect, node }) => {
       const client = connect()
       node.onCall = (call) => {

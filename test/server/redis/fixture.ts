@@ -4,7 +4,7 @@
  *
  *     await withRedis({ timeoutMs: 50 }, async ({ connect, node }) => {
  *       const client = connect()
- *       expect.is(await client.ask('SET a 1'), '+OK')
+ *       expect.is(await client.call('SET a 1'), '+OK')
  *       node.hold()
  *       client.send('INCR a')
  *       ;(await node.nextHeld()).fail({ code: 'write_unknown', reason: 'test' })
@@ -39,7 +39,7 @@ export interface RedisFixture {
 /** A node with four partitions whose disk takes almost no time. */
 export async function startGatedNode(): Promise<GatedNode> {
   const node = new GatedNode(await grown('redis', 'a', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1 }))
-  node.advance(2000) // until it takes every kind of request
+  node.advance(2000) // until the node accepts every kind of request
   return node
 }
 
@@ -79,7 +79,7 @@ export async function withRedis(
   try {
     await body(fixture)
   } catch (error) {
-    await fixture.stop().catch(() => {}) // the first failure says more
+    await fixture.stop().catch(() => {}) // report the first failure, not this one
     throw error
   }
   await fixture.stop()

@@ -13,7 +13,7 @@ import type { Transaction } from '../../../protocols/kv/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { until } from '../../waiting.js'
 
-/** A call of the store that has not been answered. */
+/** A pending call to the store. */
 export interface StoreCall {
   readonly kind: 'transact' | 'run' | 'scan' | 'clear' | 'count'
   /** Only for `transact`. The node's plain `get` and `write` are shown as transactions too. */
@@ -22,20 +22,20 @@ export interface StoreCall {
   readonly program: ProgramRequest | undefined
   readonly isWrite: boolean
   readonly requester: Requester | undefined
-  /** Lets the store carry it out, and passes the answer on. */
+  /** Lets the store execute the call, and delivers the result. */
   pass(): void
-  /** Lets the store carry it out. @returns a function that passes the answer on */
+  /** Lets the store execute the call. @returns a function that delivers the result */
   carryOut(): Promise<() => void>
-  /** Answers with a failure, without the store. After `carryOut`, this replaces the store's answer. */
+  /** Fails the call without executing it. After `carryOut`, the failure replaces the store's result. */
   fail(detail: KvErrorDetail): void
-  /** The same for any other answer. */
+  /** Like `fail`, but with an arbitrary result. */
   answer(answer: unknown): void
 }
 
-/** A call of `getNearby` that has not been answered. */
+/** A pending call to `getNearby`. */
 export interface HeldBurst {
   readonly request: NearbyRequest
-  /** Lets the node read the keys, and passes the answer on. */
+  /** Lets the node read the keys, and delivers the result. */
   pass(): void
   answer(values: readonly NearbyValue[]): void
 }
@@ -48,14 +48,14 @@ const pass = (call: StoreCall): void => {
 }
 
 /**
- * The node `a` of a simulated world, for servers that run in real time. The world runs only while the node has calls to
- * answer, so its clock almost stands still. Every call but a blocking one goes through `onCall` first.
+ * The node `a` of a simulated world, for servers that run in real time. The world runs only while the node has pending
+ * calls, so its clock almost stands still. Every call but a blocking one goes through `onCall` first.
  */
 export class GatedNode implements RedisNode {
   readonly world: World
   /** Decides what happens to each call. */
   onCall: (call: StoreCall) => void = pass
-  /** The calls that `hold` has kept back, oldest first. */
+  /** The calls that `hold` has intercepted, oldest first. */
   readonly held: StoreCall[] = []
   /** How many calls there were. */
   callCount = 0
@@ -69,7 +69,7 @@ export class GatedNode implements RedisNode {
     this.world = world
   }
 
-  /** Keeps back the calls from now on, or those that `which` chooses. */
+  /** Holds all calls from now on, or those that `which` selects. */
   hold(which: (call: StoreCall) => boolean = () => true): void {
     this.onCall = (call) => {
       if (which(call)) this.held.push(call)
@@ -77,20 +77,20 @@ export class GatedNode implements RedisNode {
     }
   }
 
-  /** Waits for a call that was kept back, and removes it from `held`. */
+  /** Waits for a held call, and removes it from `held`. */
   async nextHeld(): Promise<StoreCall> {
     await until('the store is called', () => this.held.length > 0)
     return this.held.shift() as StoreCall
   }
 
-  /** Keeps back the next call of `getNearby`. The test has to end it. */
+  /** Holds the next call to `getNearby`. The test must complete it. */
   nextBurst(): Promise<HeldBurst> {
     return new Promise((resolve) => {
       this.#onBurst = resolve
     })
   }
 
-  /** Passes the calls that were kept back, and all later ones. */
+  /** Lets the held calls through, and all later ones. */
   release(): void {
     this.onCall = pass
     for (const call of this.held.splice(0)) call.pass()
@@ -135,10 +135,7 @@ export class GatedNode implements RedisNode {
     )
   }
 
-  /**
-   * While a test decides about the calls, this leaves all keys out, so that each read comes to `onCall` as a
-   * transaction.
-   */
+  /** While a test intercepts calls, this serves no key, so that each read reaches `onCall` as a transaction. */
   readonly getNearby: NodeApi['getNearby'] = (request, answer) => {
     const burst = {
       request,
@@ -221,7 +218,7 @@ export class GatedNode implements RedisNode {
     return this.#driver.pubsub
   }
 
-  /** The whole node, for the HTTP server. Only its calls of the store make the world run. */
+  /** The full node API, for the HTTP server. Only its calls of the store make the world run. */
   get api(): NodeApi {
     return new Proxy(this.#driver, {
       get: (driver, name) => {
@@ -286,7 +283,7 @@ export class GatedNode implements RedisNode {
     })
   }
 
-  /** Answers are given outside the simulation, which would catch what their callbacks throw. */
+  /** Results are delivered outside the simulation, which would catch what their callbacks throw. */
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true

@@ -1,4 +1,4 @@
-/** Runs of `GET` take a short way (`src/server/redis/execution/get-burst.ts`). Clients must not be able to tell. */
+/** Runs of `GET` take a fast path (`src/server/redis/execution/get-burst.ts`). Clients must not be able to tell. */
 import { toRevision } from '../../../src/base/index.js'
 import type { NearbyValue } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
@@ -11,7 +11,7 @@ const MIB = 1024 * 1024
 const found = (value: string): NearbyValue => ({ value: Buffer.from(value), revision: toRevision(1) })
 
 /**
- * Waits until the server has seen what was sent to it before: a new client's second answer comes in a later pass of the
+ * Waits until the server has seen what was sent to it before: a new client's second reply comes in a later pass of the
  * event loop.
  */
 const seen = (other: RespClient): Promise<void> =>
@@ -21,7 +21,7 @@ const seen = (other: RespClient): Promise<void> =>
   ])
 
 suite('bursts of GET', ({ test }) => {
-  test('a GET does not overtake a write that is under way', () =>
+  test('a GET does not overtake a write that is in flight', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       node.hold()
       const client = connect().send('SET a new')
@@ -53,7 +53,7 @@ suite('bursts of GET', ({ test }) => {
       const client = connect()
       await converse(client, [['SET a old', '+OK']])
       node.hold()
-      void node.nextBurst() // if they became one, the write would be the store's first call
+      void node.nextBurst() // if the GETs became a burst, the write would be the store's first call
       client.send('GET a', 'SET a new')
       const first = await node.nextHeld()
       expect.ok(!first.isWrite && node.held.length === 0)
@@ -92,7 +92,7 @@ suite('bursts of GET', ({ test }) => {
       ])
     }))
 
-  test('a run that arrives in pieces stays on the short way, wherever it is cut', () =>
+  test('a run that arrives in chunks stays on the fast path, wherever it is cut', () =>
     withRedis({}, async ({ connect, node }) => {
       const [client, other] = [connect(), connect()]
       const get = '*2\r\n$3\r\ngEt\r\n$10\r\n0123456789\r\n'
@@ -141,7 +141,7 @@ suite('bursts of GET', ({ test }) => {
       }
     }))
 
-  test('later commands go on when all keys are left out, and do not wait for those', () =>
+  test('later commands continue when all keys are left out, and do not wait for those', () =>
     withRedis({}, async ({ connect, node }) => {
       const client = connect().send('GET a')
       const burst = await node.nextBurst()
@@ -187,7 +187,7 @@ suite('bursts of GET', ({ test }) => {
       expect.equal(redis.held, { commandCount: 0, commandBytes: 0, replyBytes: 0 })
     }))
 
-  test('a node that stops answers the burst, and the commands that wait behind it', () =>
+  test('a node that stops replies to the burst, and the commands that wait behind it', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       const client = connect().send('GET a')
       const burst = await node.nextBurst()

@@ -186,7 +186,7 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
       expect.is(node.callCount, 16)
     }))
 
-  test('a command with too many arguments is passed over', () =>
+  test('a command with too many arguments is skipped', () =>
     withRedis({}, async ({ connect }) => {
       await converse(connect(), [
         [['MGET', ...times(100_001, () => 'a')], /^-LIMIT a command may have at most 100000 arguments/],
@@ -196,7 +196,7 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
 })
 
 suite('a Redis transaction that is slow to reach the log', ({ test }) => {
-  test('does not bring back a key whose end has passed meanwhile', () =>
+  test('does not bring back a key that has expired meanwhile', () =>
     withRedis({}, async ({ connect, node }) => {
       node.hold((call) => call.isWrite)
       const client = connect().send('MULTI', ['SET', 'a', 'x', 'PXAT', node.timeMs() + 500], 'APPEND a y', 'EXEC')

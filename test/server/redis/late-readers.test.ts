@@ -1,4 +1,4 @@
-/** Clients that read their replies late or slowly, and mean no harm. */
+/** Tests well-behaved clients that read their replies late or slowly. */
 import { once } from 'node:events'
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'

@@ -11,7 +11,7 @@ const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
 const short = (replies: readonly string[]): string[] =>
   replies.map((reply) => (reply.length > 200 ? `${reply.length - 2} bytes` : reply))
 
-/** Lets the commands wait behind another on the key `a`, so that their lane has them all when it goes on. */
+/** Lets the commands wait behind another on the key `a`, so that their lane has them all when it continues. */
 async function together({ connect, node, redis }: RedisFixture, commands: readonly Words[]): Promise<string[]> {
   node.hold()
   const client = connect().send('TYPE a')
@@ -56,7 +56,7 @@ suite('a Redis pipeline of reads and writes', ({ test }) => {
       expect.equal(short(replies).slice(7), ['8', `${7 * 1024 * KIB + 26} bytes`, '9'])
     }))
 
-  test('shows the time at which the store ends a key, and no estimate', () =>
+  test('shows the time at which the store expires a key, and no estimate', () =>
     withRedis({ database: 1 }, async ({ connect, node }) => {
       const client = connect()
       node.onCall = (call) => {

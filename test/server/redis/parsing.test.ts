@@ -17,8 +17,8 @@ const textOf = (alphabet: readonly string[], maxLength: number): fc.Arbitrary<st
   fc.string({ unit: fc.constantFrom(...alphabet), maxLength })
 
 /**
- * What a reader finds in the input if that arrives in pieces of these sizes, in turn: the words of each command, or why
- * there are none.
+ * Parses the input in chunks that cycle through these sizes. Returns the words of each command, or the reason why it
+ * has none.
  */
 function read(
   input: Buffer,
@@ -134,7 +134,7 @@ suite('the reader of commands', ({ test }) => {
     }
   })
 
-  test('passes over a command with too large an argument or without capacity, and goes on behind it', () => {
+  test('skips a command with too large an argument or without capacity, and continues after it', () => {
     const largest = 'v'.repeat(VALUE_BYTES_MAX)
     for (const size of [4099, 1e9]) {
       expect.equal(read(encoded(['set', `${largest}v`, 'x'], ['echo', largest]), [size]), [
@@ -253,7 +253,7 @@ suite('patterns', ({ test }) => {
     )
   })
 
-  test('with many stars do not take exponential time, and long ones are refused', () => {
+  test('with many stars do not take exponential time, and long ones are rejected', () => {
     expect.is(globOf(bytes(`${'*a'.repeat(100)}b`)).matches(bytes('a'.repeat(1024))), false)
     expect.throws(() => globOf(bytes('a'.repeat(4097))), /at most 4096/)
   })

@@ -33,8 +33,8 @@ suite('random pipelines', ({ test, before, after }) => {
   after(() => fixture.stop())
 
   /**
-   * The commands arrive in pieces of any size. With `isShuffled` the store's calls and answers overtake each other, but
-   * runs of `GET` have no short way.
+   * The commands arrive in chunks of any size. With `isShuffled` the store's calls and results are reordered, but runs
+   * of `GET` skip the fast path.
    */
   async function pipelined(
     client: RespClient,

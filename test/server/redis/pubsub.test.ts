@@ -7,9 +7,9 @@ import { converse, startGatedNode } from './fixture.js'
 import { GatedNode } from './gated-node.js'
 import { CLOSED } from './resp-client.js'
 
-/** Can keep back the answers that wait for other nodes. */
+/** A node that can delay the pub/sub results that depend on other nodes. */
 class LateNode extends GatedNode {
-  /** While defined, it gathers them. */
+  /** While defined, collects the delayed callbacks. */
   late: Array<() => void> | undefined
   lastSubscriber: Subscriber | undefined
 
@@ -36,7 +36,7 @@ class LateNode extends GatedNode {
     }
   }
 
-  /** Waits for this many answers. @returns a function that passes them on */
+  /** Waits for `count` delayed results. @returns a function that delivers them */
   async gather(count: number): Promise<() => void> {
     const late: Array<() => void> = (this.late = [])
     await until(`the node has ${count} calls`, () => late.length === count)
@@ -115,7 +115,7 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
       expect.is(await writer.ask('PUBLISH a 1'), '0')
     }))
 
-  test('a listing whose pattern would hold up the node is refused', () =>
+  test('a listing whose pattern would hold up the node is rejected', () =>
     withNode(async ({ connect }) => {
       const names = Array.from({ length: 40 }, (_, at) => String(at).padStart(1000, 'a'))
       await connect()
@@ -216,7 +216,7 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
       expect.is((await writer.replies(5)).at(-1), '[1, +OK, 0]')
     }))
 
-  test('subscribers that do not read share their messages in memory, and are cut off while another gets all', () =>
+  test('subscribers that do not read share their messages in memory, and are disconnected while another gets all', () =>
     withNode(async ({ connect, redis }) => {
       const [writer, reader, ...slow] = [connect(), connect(), connect(), connect(), connect()] as const
       for (const client of [reader, ...slow]) await client.ask('SUBSCRIBE a')
@@ -236,7 +236,7 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
       expect.match(await writer.ask('INFO stats'), /client_output_buffer_limit_disconnections:3\r/)
     }))
 
-  test("a token's rights apply to channels, and its subscriptions end with them", () =>
+  test("a token's permissions apply to channels, and its subscriptions end with them", () =>
     withNode(async ({ connect, grant, revoke }) => {
       const [revoked, changed] = [connect(), connect()]
       const token = grant('reader', { read: ['news:*'] })

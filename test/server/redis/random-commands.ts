@@ -6,11 +6,11 @@ export type Command = readonly Word[]
 
 export interface Mix {
   readonly keys: readonly string[]
-  /** The server's time, in ms since 1970. */
+  /** The server's Unix time in ms. */
   readonly timeMs: number
   /**
-   * Only what Redis 7.0 has and `docs/reference/redis.md` does not list as different, but also with wrong and odd
-   * arguments.
+   * If set, generates only commands that Redis 7.0 has and `docs/reference/redis.md` does not list as different, but
+   * also with wrong and odd arguments.
    */
   readonly isForRedis: boolean
 }
@@ -116,7 +116,7 @@ export class RandomCommands {
     this.#mix = mix
   }
 
-  /** At least this many commands. Every `MULTI` is ended. */
+  /** Generates at least `count` commands. Every `MULTI` is ended. */
   take(count: number): Command[] {
     const commands: Command[] = []
     while (commands.length < count) {
@@ -177,7 +177,7 @@ export class RandomCommands {
       ['CLIENT', 'GETNAME'],
       ['CLIENT', 'SETNAME', this.#value()],
       ['NOSUCH', ...this.#some(0, 3, () => this.#pick(['', 'a\r\n', 'x'.repeat(60), 'x'.repeat(200)]))],
-      // No AUTH: after a refused one the connection has no rights here, while Redis leaves it as it was.
+      // No AUTH: after a rejected one the connection has no permissions here, while Redis leaves it as it was.
       ['EVALSHA', 'f'.repeat(40), this.#value()],
       ['KEYS', this.#mix.keys[0] as string],
       ['KEYS', `*${this.#pick(['a', '[a]', '[^b-z\n]', '\\a', '[a-a', '[\\a]', '[]', '\\', '[a-]'])}`]
@@ -236,7 +236,7 @@ export class RandomCommands {
     return this.#spoiled(this.#pick(makers)())
   }
 
-  /** One that Redis 7.0 does not have. */
+  /** Generates a command that Redis 7.0 does not have. */
   #newerCommand(key: string, keys: readonly string[]): Command {
     return this.#pick<Command>([
       ['DELIFEQ', key, this.#value()],

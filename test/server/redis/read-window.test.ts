@@ -3,15 +3,15 @@ import { until } from '../../waiting.js'
 import { withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 
-/** Sends 100 reads, and waits until the node has taken them all. The store answers none. */
+/** Sends 100 reads, and waits until the node has taken them all. The store completes none. */
 async function heldReads({ connect, node, redis }: RedisFixture): Promise<void> {
-  node.hold() // so a run of GETs has no short way
+  node.hold() // disables the fast path for runs of GETs
   connect().send(...Array.from({ length: 100 }, (_each, at) => `GET k${at}`))
   await until('the reads are under way', () => redis.held.commandCount === 100 && node.held.length >= 16)
   expect.is(node.held.length, 16)
 }
 
-suite('how many reads of a Redis pipeline are under way', ({ test }) => {
+suite('how many reads of a Redis pipeline are in flight', ({ test }) => {
   test('few while the values are large', () =>
     withRedis({}, async (fixture) => {
       await heldReads(fixture)

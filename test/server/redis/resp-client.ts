@@ -107,7 +107,7 @@ export class RespClient {
     return this
   }
 
-  /** Sends commands in one piece. */
+  /** Sends commands in one write. */
   send(...commands: readonly Words[]): this {
     return this.write(encoded(...commands))
   }
@@ -116,7 +116,7 @@ export class RespClient {
     return await this.send(command).reply()
   }
 
-  /** Sends all commands in one piece, and returns their replies. */
+  /** Sends all commands in one write, and returns their replies. */
   async pipeline(commands: readonly Words[]): Promise<string[]> {
     return await this.write(Buffer.concat(commands.map((command) => encoded(command)))).replies(commands.length)
   }

@@ -1,4 +1,4 @@
-/** The port's part in scripts. `test/lua/` has the language. */
+/** Tests the Redis front end's part in scripts. `test/lua/` tests the language. */
 import { createHash } from 'node:crypto'
 import { ScriptCache } from '../../../src/server/redis/script-cache.js'
 import { expect, suite } from '../../harness.js'
@@ -21,7 +21,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
   after(() => fixture.stop())
   beforeEach(() => converse(client, [['FLUSHDB', '+OK']]))
 
-  test('are known by their sums from EVAL or SCRIPT LOAD until SCRIPT FLUSH', () =>
+  test('are known by their SHA-1 digests from EVAL or SCRIPT LOAD until SCRIPT FLUSH', () =>
     converse(client, [
       [`EVALSHA ${SUM} 1 a`, /^-NOSCRIPT/],
       [['EVAL', COUNT, 1, 'a'], '1'],
@@ -176,7 +176,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
     expect.is(await client.ask('GET n'), 'nil')
   })
 
-  test('that were not used for longest are forgotten first, but never the newest', () => {
+  test('are evicted in LRU order, but never the newest', () => {
     const cache = new ScriptCache(3000)
     const add = (letter: string, bytes = 1000): string => cache.add(Buffer.alloc(bytes, letter))
     const [a, b] = [add('a'), add('b')]

@@ -7,7 +7,7 @@ import { until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
 import type { GatedNode } from './gated-node.js'
 
-/** `a` is the node that is asked. Only the fields that matter here. */
+/** A surveyed member with only the fields that matter here. The client queries node `a`. */
 const member = (name: string, fields: Partial<SurveyedMember> = {}): SurveyedMember =>
   ({
     name,
@@ -138,7 +138,7 @@ suite('SENTINEL', ({ test }) => {
       ])
     }))
 
-  test('of a node that is cut off names the others in turn, and lets waiting commands go on', () =>
+  test('of a node that is isolated names the others in turn, and lets waiting commands continue', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       const [busy, idle] = [connect(), connect()]
       pretend(node, false, member('b', SILENT), member('c', SILENT))

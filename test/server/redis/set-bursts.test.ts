@@ -1,4 +1,6 @@
-/** Runs of plain `SET` take a short way (`src/server/redis/execution/set-burst.ts`). Clients must not be able to tell. */
+/**
+ * Runs of plain `SET` take a fast path (`src/server/redis/execution/set-burst.ts`). Clients must not be able to tell.
+ */
 import { bucketOf } from '../../../src/core/placement/index.js'
 import { scanSets } from '../../../src/server/redis/resp/runs.js'
 import { expect, suite } from '../../harness.js'
@@ -13,7 +15,7 @@ const NEIGHBOUR = Array.from({ length: 10_000 }, (_, at) => `n${at}`).find(
   (key) => bucketOf(Buffer.from(key)) === bucketOf(Buffer.from('a'))
 ) as string
 
-/** A client that has been admitted, which a burst needs. The store's calls are kept back from now on. */
+/** A client that has been admitted, which a burst needs. The store's calls are held from now on. */
 async function admitted({ connect, node }: RedisFixture): Promise<RespClient> {
   const client = connect()
   await converse(client, [['GET a', 'nil']])
@@ -61,7 +63,7 @@ suite('bursts of SET', ({ test }) => {
       }
     }))
 
-  test('each SET has its own outcome, and only a refused one is sent again', () =>
+  test('each SET has its own outcome, and only a rejected one is sent again', () =>
     withRedis({}, async (fixture) => {
       const { node, redis } = fixture
       const client = (await admitted(fixture)).send('SET a 1', 'SET b 2', 'SET c 3')
@@ -77,7 +79,7 @@ suite('bursts of SET', ({ test }) => {
       )
     }))
 
-  test('a key that is not text, another database and MULTI take the usual way', () =>
+  test('a key that is not text, another database and MULTI take the normal path', () =>
     withRedis({}, async ({ connect }) => {
       const binary = Buffer.of(0xff, 0xfe)
       await converse(connect(), [

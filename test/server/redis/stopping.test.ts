@@ -22,7 +22,7 @@ suite('Redis clients of a node that stops', ({ test }) => {
       expect.is(await client.reply(), CLOSED)
     }))
 
-  test('a pipeline that has begun to arrive is answered to its end', () =>
+  test('a pipeline that has begun to arrive gets all its replies', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       const last = encoded('INCR n')
       node.hold()

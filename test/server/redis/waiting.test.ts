@@ -10,7 +10,7 @@ const hasLeft = (node: GatedNode): Promise<void> =>
   until('the node knows that the client has left', () => node.held.some(({ requester }) => requester?.hasLeft?.()))
 
 suite('a Redis client that leaves', ({ test }) => {
-  test('has its writes carried out if none has to wait', () =>
+  test('has its writes executed if none has to wait', () =>
     withRedis({ database: 1 }, async ({ connect, node }) => {
       node.hold()
       const client = connect()
@@ -44,7 +44,7 @@ suite('a Redis client that leaves', ({ test }) => {
       expect.is(await connect().ask('GET a'), '"1"')
     }))
 
-  test('has its writes carried out behind a long FLUSHDB, unless it has left because of the wait', () =>
+  test('has its writes executed behind a long FLUSHDB, unless it has left because of the wait', () =>
     withRedis({ database: 1 }, async ({ connect, node }) => {
       node.hold()
       const script = connect().send('FLUSHDB', 'SET a 1')
@@ -64,7 +64,7 @@ suite('a Redis client that leaves', ({ test }) => {
       expect.equal(await impatient.replies(2), ['+OK', DROPPED])
     }))
 
-  test('is what a stopping node makes of one whose commands still wait', () =>
+  test('is how a stopping node treats a client whose commands still wait', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       node.hold()
       const client = connect().send('INCR a')

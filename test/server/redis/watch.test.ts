@@ -5,7 +5,7 @@ import type { RedisFixture } from './fixture.js'
 import type { RespClient } from './resp-client.js'
 
 const [COMMITS, ABORTS] = ['[1]', 'nil[]']
-/** Lets the short expiries pass, and the master remove their keys. */
+/** A pseudo-command that waits until the short TTLs have expired and the master has removed those keys. */
 const WAIT = 'wait'
 
 /** The commands before `WATCH k`, those of another client after it, and the reply to `EXEC`. `|` joins a pipeline. */

@@ -55,7 +55,7 @@ suite('startCluster', ({ test, afterEach }) => {
       expect.is(await client.get('key'), 'value')
       await client.close()
 
-      // A restart that waits for a majority does not hold up the end.
+      // A restart that waits for a majority does not block the cluster's shutdown.
       await Promise.all([0, 1, 2].map((index) => cluster.kill(index)))
       let restart: string | undefined
       void failureOf(cluster.restart(0)).then((failure) => (restart = failure))

@@ -26,7 +26,7 @@ const block = (code) => `\`\`\`ts\n${code}\n\`\`\``
 const has = (node, flags) => (ts.getCombinedModifierFlags(node) & flags) !== 0
 const isPublic = (member) =>
   !has(member, ts.ModifierFlags.NonPublicAccessibilityModifier) &&
-  // abstract-level marks what only it may call with an underscore.
+  // abstract-level marks its private methods with an underscore.
   !/^[#_]/.test(member.name?.getText() ?? '') &&
   !ts.getJSDocTags(member).some(({ tagName }) => tagName.text === 'internal')
 
@@ -68,7 +68,7 @@ function codeOf(node) {
   return isInferred ? `${code}: ${checker.typeToString(checker.getTypeAtLocation(node))}` : code
 }
 
-/** Its overloads, each with its docstring. Their implementation is not public. */
+/** A declaration's overloads, each with its docstring. The implementation is not public. */
 function describe(declarations, name) {
   const overloads = declarations.filter((node) => node.body === undefined)
   return (overloads.length > 0 ? overloads : declarations).flatMap((node) => {
@@ -106,7 +106,7 @@ for (const [entry, path] of entries) {
   }
 }
 
-/** What one calls comes first, then what that returns, then the other types. */
+/** Sort order: entry points, then their return types, then the other types. */
 const rankOf = ({ name, declarations: [node] }) =>
   ts.isFunctionDeclaration(node) || ts.isVariableDeclaration(node)
     ? 0
@@ -118,7 +118,7 @@ const rankOf = ({ name, declarations: [node] }) =>
 const all = [...exported.values()].sort((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name, 'en'))
 const linkTo = ({ name }) => `[${name}](#${name.toLowerCase()})`
 const SHARED = 'gokeydb and gokeydb/client'
-/** `gokeydb` has all of `gokeydb/client`. What other entries export again is shown only here. */
+/** `gokeydb` includes all of `gokeydb/client`. Re-exports of other entries are shown only here. */
 const chapterOf = ({ entries }) =>
   entries.includes('gokeydb') && entries.includes('gokeydb/client') ? SHARED : entries[0]
 const chapters = ['gokeydb', SHARED, ...entries.slice(1).map(([entry]) => entry)]

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import http from 'node:http'
 
-/** Each answers with status and text; a form is an object of names and values. */
+/** Each client returns status and text; a form is an object of names and values. */
 const clients = {
   fetch: () => askByFetch(fetch),
   'node-fetch': async () => askByFetch((await import('node-fetch')).default),

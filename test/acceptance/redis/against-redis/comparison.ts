@@ -1,4 +1,7 @@
-/** Compares replies up to what Redis leaves open: some orders, chance, the time, and how it stores things. */
+/**
+ * Compares replies, ignoring what Redis leaves unspecified: some orderings, random choices, times and internal
+ * encodings.
+ */
 import { decodeReply, encodeReply, isList } from '../../../../src/core/programs/index.js'
 import type { Reply } from '../../../../src/core/programs/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
@@ -15,7 +18,7 @@ const ID_TOO_SMALL = 'ERR The ID specified in XADD is equal or smaller than the 
 const childrenOf = (reply: Reply): readonly Reply[] | undefined =>
   isList(reply) ? reply : typeof reply === 'object' && reply !== null && 'flat' in reply ? reply.flat : undefined
 
-/** All that is no array, in RESP. */
+/** Flattens a reply to its scalar values, each encoded as RESP. */
 const leavesOf = (reply: Reply): string[] => childrenOf(reply)?.flatMap(leavesOf) ?? [encodeReply(reply, 3)]
 
 /** The elements of a reply, of which each has `width` leaves. */
@@ -28,7 +31,7 @@ const headOf = (reply: string): string => reply.slice(0, reply.indexOf('\r\n'))
 const sorted = (reply: string, width: number): string =>
   headOf(reply) + elementsOf(decodeReply(reply), width).sort().join('')
 
-/** A cursor means something else to each server, so only whole scans are compared. */
+/** Cursors differ between the servers, so only complete scans are compared. */
 function scanned(reply: string, [name = '', , cursor]: Words): string {
   const [next, found] = decodeReply(reply) as [string, string[]]
   if (cursor !== '0' || next !== '0') return ''
@@ -38,7 +41,10 @@ function scanned(reply: string, [name = '', , cursor]: Words): string {
   return sorted(encodeReply(plain, 2), /^s/i.test(name) ? 1 : 2)
 }
 
-/** What is certain of a draw: its shape, that it is from the listing, and for a positive count that none repeats. */
+/**
+ * Reduces a random sample to its deterministic properties: its shape, that it is drawn from the listing, and that a
+ * positive count yields no duplicates.
+ */
 function drawn(reply: string, words: Words, listing: string): string {
   const isPaired = words.length === 4
   const all = elementsOf(decodeReply(listing), /^s/i.test(words[0] ?? '') ? 1 : 2)
@@ -66,7 +72,7 @@ function canonical(given: string, words: Words, listing: string, keepsOrder: boo
   return name === 'xinfo' ? reply.replace(/(radix-tree-\w+\r\n):\d+/g, '$1') : reply
 }
 
-/** Puts the commands of each transaction that has run, with their own replies, in place of its `EXEC`. */
+/** Replaces each executed transaction's `EXEC` with its commands and their replies. */
 export function unpacked(exchanges: readonly Exchange[]): Exchange[] {
   let queued: Words[] = []
   return exchanges.flatMap((exchange) => {

@@ -18,12 +18,15 @@ import type { Exchange } from './comparison.js'
 import { RandomCollections } from './random-collections.js'
 import type { Elements } from './random-collections.js'
 
-/** Rounds take these in turn. Their number is a prime, so each meets every protocol, database and node. */
+/**
+ * Rounds cycle through these kinds. Their count is prime, so each kind is combined with every protocol, database and
+ * node.
+ */
 const KINDS: ReadonlyArray<Elements | 'strings'> = [
   ...Array.from({ length: 22 }, () => ['strings', 'short', 'any', 'integers'] as const).flat(),
   'many'
 ]
-/** So many rounds run at once, each in a database of its own, so that they share the waits for the disks. */
+/** This many rounds run at once, each in a database of its own, so that they share the waits for the disks. */
 const DATABASE_COUNT = 8
 /** After each batch, the whole state is compared. */
 const BATCH = { count: 3, commandCount: 400 } as const
@@ -93,7 +96,7 @@ function report(number: number, exchanges: readonly Exchange[], at: number): voi
 
 const [wantedCount = 1_000_000, firstRound = 0] = process.argv.slice(2).map(Number)
 requireProgram('redis-server')
-// Redis looks for timeouts `hz` times a second.
+// Redis checks timeouts `hz` times a second.
 const [redis, cluster] = await Promise.all([startRedis('redis-server', () => '--hz 500'), Cluster.start(3, 4, 1)])
 const ports = cluster.urls.map((url) => Number(new URL(url).port))
 const startMs = Date.now()

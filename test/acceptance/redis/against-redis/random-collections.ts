@@ -4,10 +4,10 @@ import { keysOfCommand } from '../../../../src/core/programs/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
 import { ADDING, BLOCKING, EXACT, USUAL } from './templates.js'
 
-/** The elements of a round. `short` ones are few too, so Redis keeps a hash in the order of insertion. */
+/** The kind of elements in a round. `short` elements are also few, so Redis keeps a hash in insertion order. */
 export type Elements = 'short' | 'integers' | 'any' | 'many'
 
-/** The commands that show all that a key of each type holds. */
+/** For each type, the command that lists a key's full contents. */
 const LISTINGS = {
   string: ['GET'],
   hash: ['HGETALL'],
@@ -54,11 +54,11 @@ export class RandomCollections {
     this.#timeMs = timeMs
   }
 
-  /** About this many commands, and then some that show the whole state. */
+  /** Generates about `count` commands, followed by commands that read the complete state. */
   batch(count: number): Words[] {
     const commands: Words[] = []
     if (this.#elements === 'many') {
-      // Keys that have got another type would stay small.
+      // Delete some keys, because those that hold the wrong type would stay small.
       commands.push(['DEL', ...this.#times(4, () => this.#pick(TYPED_KEYS))])
       for (const template of ADDING)
         for (let left = template.startsWith('X') ? 600 : 30; left > 0; left--) commands.push(...this.#expand(template))
@@ -132,7 +132,7 @@ export class RandomCollections {
     after: () => (this.#oneIn(4) ? this.#pick(['0', '$']) : this.#id())
   }
 
-  /** Now and then one that is meant for another type. */
+  /** Picks a key for `type`, or occasionally a key of another type. */
   #key(type: Type): string {
     const isStray = this.#oneIn(this.#elements === 'many' ? 200 : 40)
     return (this.#lastKey = isStray ? this.#pick(TYPED_KEYS) : TAG + type + this.#pick(ENDINGS))
@@ -143,7 +143,10 @@ export class RandomCollections {
     return [String(keys.length), ...keys]
   }
 
-  /** Some are too long for a tree's key, and some for its nodes. Those differ only at their ends. */
+  /**
+   * Picks a member. Some are too long for a B-tree key, and some for a B-tree node. The long ones differ only at their
+   * ends.
+   */
   #member(): string {
     const number = this.#chance.below(this.#elements === 'many' ? 4000 : 12)
     if (this.#elements === 'integers') return this.#oneIn(10) ? this.#pick(INT64_EDGES) : String(number - 3)
@@ -170,7 +173,7 @@ export class RandomCollections {
     return `${Math.max(0, this.#lastId - age)}${this.#pick(['', '-0', '-0', '-1'])}`
   }
 
-  /** Drops, adds or replaces a word, unless that makes a key of something else. */
+  /** Drops, adds or replaces a word, unless that would turn another argument into a key. */
   #spoiled(words: Words): Words {
     const [name = '', ...args] = words
     const odd = this.#pick(this.#oneIn(3) ? INT64_EDGES : ODD_WORDS)

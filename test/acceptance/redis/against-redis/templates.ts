@@ -4,7 +4,7 @@
  * of times". A word in lower case is one of that file's generators.
  */
 
-/** They also fill the keys at the beginning of each batch. */
+/** Commands that add elements. They also fill the keys at the start of each batch. */
 export const ADDING = [
   'HSET hash member,value*',
   'LPUSH|RPUSH list member*',
@@ -13,7 +13,7 @@ export const ADDING = [
   'XADD stream nextId member,value+'
 ]
 
-/** Their arguments are sometimes spoiled. */
+/** Commands whose arguments are sometimes mutated. */
 export const USUAL = [
   ...ADDING,
   ...ADDING,
@@ -103,7 +103,10 @@ export const USUAL = [
   'XINFO STREAM stream FULL|FULL,COUNT,count?'
 ]
 
-/** With other arguments, Redis does not say what they do, or the two servers would no longer have the same data. */
+/**
+ * Commands that are never mutated: with other arguments, their behaviour is unspecified or the servers' data would
+ * diverge.
+ */
 export const EXACT = [
   'SETRANGE string count value',
   'SET string value PXAT,future|EXAT,1',
@@ -113,7 +116,7 @@ export const EXACT = [
   'INCRBYFLOAT key nan',
   'HINCRBYFLOAT hash float fraction',
   'HSET hash float fraction',
-  // Ranges of strings need equal scores.
+  // Lexicographic ranges need equal scores.
   'ZADD words 0,member*',
   'ZADD words 0,member*',
   // The listing comes first, so that the comparison knows what can be drawn.
@@ -131,7 +134,7 @@ export const EXACT = [
   'SORT list|set|zset BY nosort DESC? LIMIT,count,position? STORE list'
 ]
 
-/** Outside a transaction they are rare, because they may have to wait. */
+/** Blocking commands. They are rarely sent outside a transaction, where they may have to wait. */
 export const BLOCKING = [
   'BLPOP|BRPOP list+ timeout',
   'BRPOPLPUSH list list timeout',

@@ -47,7 +47,7 @@ const isSilent = (url: string): Promise<boolean> =>
   )
 
 suite('the lab of a real "gokeydb local"', ({ test }) => {
-  test('keeps the promises through each fault, notices deleted keys, and leaves no frozen orphan', async () => {
+  test('keeps the guarantees through each fault, notices deleted keys, and leaves no frozen orphan', async () => {
     const {
       urls: [first, second = '', third = ''],
       supervisor

@@ -144,7 +144,7 @@ suite('the certified name', ({ test }) => {
         expect.is((await visit(fixture, client({ issuer: OTHER_CA }))).name, text === '' ? undefined : 'web')
       }))
 
-  test('ends with its certificate, on an open connection too', () =>
+  test('expires with its certificate, on an open connection too', () =>
     withTls({ ca: CA.cert }, async (fixture) => {
       const { accepted } = await visit(fixture, client({ toMs: Date.now() + DAY_MS }))
       const { now } = Date
@@ -190,7 +190,7 @@ suite('the certified name', ({ test }) => {
       await until('the connection is closed', () => socket.destroyed)
     }))
 
-  test('is missing for a reason that the refusal gives', () =>
+  test('is missing for a reason that the rejection gives', () =>
     withTls({ ca: CA.cert }, async (fixture) => {
       const gate = new Gate({ accessList: () => undefined }, silentLogger, { trusts: 'none' })
       const expired = client({ fromMs: Date.now() - 2 * DAY_MS, toMs: Date.now() - DAY_MS })
@@ -215,7 +215,7 @@ suite('the certified name', ({ test }) => {
       expect.equal([name, later], ['web', undefined])
     }))
 
-  test('has the rights of the token with that name, until the token or the certificate ends', () =>
+  test('has the permissions of the token with that name, until the token or the certificate is no longer valid', () =>
     withTls({ ca: CA.cert }, async (fixture) => {
       const caller = callerOf((await visit(fixture, client({ toMs: Date.now() + DAY_MS }))).accepted)
       let tokens = [WEB]

@@ -73,7 +73,7 @@ suite('gokeydb tls self-signed', ({ test }) => {
     expect.equal([readFileSync(join(out, 'cert.pem'), 'utf8'), existsSync(join(out, 'key.pem'))], [before, false])
   })
 
-  test('refuses wrong arguments', () => {
+  test('rejects wrong arguments', () => {
     const flags = [
       '--days=0',
       '--days=1.5',
@@ -140,7 +140,7 @@ suite('the command line', ({ test }) => {
       expect.ok(node.calls.length + node.scripted.calls.length > 0)
     }))
 
-  test('goes on at other members with TLS if it began with it, and without on this machine if it did not', async () => {
+  test('fails over to other members with TLS if it began with it, and without on this machine if it did not', async () => {
     const members = ['http://10.0.0.1:1', 'https://10.0.0.2:1', 'https://127.0.0.1:2'].map((http) => ({
       http,
       health: 'alive'

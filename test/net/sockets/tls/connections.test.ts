@@ -59,7 +59,7 @@ suite('a port with TLS', ({ test }) => {
       }
     }))
 
-  test('answers all that a client has sent before it closed its side', () =>
+  test('responds to everything that a client has sent before it closed its side', () =>
     withTls({}, async ({ secure, node }) => {
       node.mode = { kind: 'later' }
       for (const paths of [
@@ -77,7 +77,7 @@ suite('a port with TLS', ({ test }) => {
     }))
 
   for (const first of ['/get?key=none', '/livez'])
-    test(`keeps a long pipeline after ${first} in order while it holds the client back`, () =>
+    test(`keeps a long pipeline after ${first} in order while it applies backpressure`, () =>
       withTls({}, async ({ secure }) => {
         const client = new RawClient(secure())
         const value = 'x'.repeat(15_000)
@@ -112,7 +112,7 @@ suite('a port with TLS', ({ test }) => {
       expect.match(warnings.join(), 'read no replies')
     }))
 
-  test('answers a Redis pipeline to its end when it stops, though a part waits in the TLS socket', () =>
+  test('replies to a complete Redis pipeline when it stops, though a part waits in the TLS socket', () =>
     withTls({}, async ({ secure, redis, redisNode }) => {
       const last = encoded('PING')
       redisNode.hold()
@@ -128,7 +128,7 @@ suite('a port with TLS', ({ test }) => {
       expect.equal(await client.write(last.subarray(8)).replies(2), ['+PONG', 'closed'])
     }))
 
-  test('answers a request that is under way when it stops, and waits for no handshake', () =>
+  test('responds to a request that is in flight when it stops, and waits for no handshake', () =>
     withTls({ gate: { handshakeTimeoutMs: 3_600_000 } }, async ({ secure, plain, ownPort, node, http }) => {
       const hello = await clientHello()
       const stalled = [plain(), plain(ownPort)]

@@ -61,7 +61,7 @@ suite('network.tls', ({ test }) => {
     ['', /^c.yaml:3:3: network.tls needs both cert and key/],
     ['true', /^c.yaml:3:3: network.tls needs both/, /^c.yaml:3:8: network.tls must be a mapping/]
   ] as ReadonlyArray<readonly [string, ...RegExp[]]>)
-    test(`"${tls}" ${expected.length === 0 ? 'is accepted' : 'is refused with its position'}`, () => {
+    test(`"${tls}" ${expected.length === 0 ? 'is accepted' : 'is rejected with its position'}`, () => {
       const result = resolve(tls)
       const lines = result.ok ? [] : result.problems.map(formatProblem)
       expect.is(lines.length, expected.length, lines.join('\n'))
@@ -175,7 +175,7 @@ suite('changed files', ({ test }) => {
     expect.equal([used, warnings], [['CN=next'], []])
   })
 
-  test('serve new connections and show in /status, while old connections go on', () =>
+  test('serve new connections and show in /status, while old connections continue', () =>
     withTls({}, async ({ secure, paths, gate }) => {
       const old = new RespClient(secure())
       await old.ask('PING')

@@ -61,7 +61,7 @@ export function credentialsOf(paths: TlsFiles): Credentials {
 export const OWN = issue('node')
 
 export interface TlsFixture {
-  /** Behind HTTP. */
+  /** The fake node behind the HTTP server. */
   readonly node: FakeNode
   readonly redisNode: GatedNode
   readonly http: HttpServer
@@ -72,7 +72,7 @@ export interface TlsFixture {
   readonly port: number
   readonly ownPort: number
   readonly warnings: readonly string[]
-  /** Connections, by default to `port`. They are closed at the end. */
+  /** Opens a connection, by default to `port`. It is closed at the end. */
   readonly plain: (port?: number) => Socket
   readonly secure: (options?: ConnectionOptions) => TLSSocket
 }
@@ -82,7 +82,7 @@ interface Options {
   readonly redis?: Partial<RedisOptions>
   readonly gate?: Partial<TlsGateOptions>
   readonly ca?: string
-  /** Without it, every client is an administrator. */
+  /** Without an authenticator, every client is an administrator. */
   readonly access?: Gate
 }
 
@@ -160,7 +160,7 @@ export function readAll(socket: Socket): Promise<string> {
   })
 }
 
-/** What a TLS client sends first. */
+/** Captures a real TLS ClientHello. */
 export async function clientHello(): Promise<Buffer> {
   const wire = new Duplex({
     read() {},

@@ -23,8 +23,8 @@ await db.put('a', 'one')
 console.log(await db.get('a'), await db.put('b', 'two').catch((error) => error.code))
 await db.close()`
 
-// Without the certificate, a client on this machine would be an administrator. So each refusal shows that the node has
-// seen it.
+// Without the certificate, a client on this machine would be an administrator. So each rejection shows that the node
+// has seen it.
 suite('a client with a certificate', ({ test, before, after }) => {
   let node: RunningNode
   before(async () => {
@@ -62,7 +62,7 @@ suite('a client with a certificate', ({ test, before, after }) => {
     return `${(await process.exited).code} ${process.out}${process.err}`
   }
 
-  test('has the rights of its token on the command line', async () => {
+  test('has the permissions of its token on the command line', async () => {
     const texts = await Promise.all(
       ['set a 1 --url', 'set b 1 --url', 'members', 'token list', 'scale 2'].map((line) =>
         run(line.split(' '), VARIABLES)
@@ -72,7 +72,7 @@ suite('a client with a certificate', ({ test, before, after }) => {
     for (const [at, text] of texts.entries()) expect.match(text, expected[at] as RegExp)
   })
 
-  test('has them with gokeydb/level', async () => {
+  test('has those permissions with gokeydb/level', async () => {
     const program = join(temporaryDirectory(), 'program.mjs')
     writeFileSync(program, LEVEL_PROGRAM)
     expect.match(await run([], {}, program), /^0 one forbidden\n/)

@@ -61,7 +61,7 @@ async function httpTalk(socket: Socket, ...requests: Array<string | Buffer>): Pr
   return text
 }
 
-/** Each returns what it has received, with `SECRET` in it. */
+/** Sample exchanges for each protocol. Each returns what it has received, with `SECRET` in it. */
 const TALKS: Readonly<Record<string, (socket: Socket) => Promise<string>>> = {
   'the fast path of HTTP': (socket) =>
     httpTalk(socket, post('/set', `key=a&value=${SECRET}`), get('/get?key=a'), get('/get?key=large')),
@@ -98,7 +98,7 @@ suite('on the wire', ({ test, before, after }) => {
   after(() => node.stop())
 
   for (const [name, talk] of Object.entries(TALKS))
-    test(`${name} shows nothing but TLS records, though the same talk without TLS shows its values`, async () => {
+    test(`${name} shows nothing but TLS records, though the same exchange without TLS shows its values`, async () => {
       for (const isTls of [true, false]) {
         const proxy = await recordingProxy(port)
         const socket = isTls

@@ -21,7 +21,7 @@ const LIMITS = {
   discoveryRetryMs: 250,
   lookupSpacingMs: 50,
   relayCheckMs: 50,
-  directRetryMs: 600_000, // on loopback there is always a direct way
+  directRetryMs: 600_000, // on loopback there is always a direct route
   dialTimeoutMs: 60_000,
   addressDialTimeoutMs: 60_000,
   handshakeTimeoutMs: 60_000,

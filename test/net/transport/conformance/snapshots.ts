@@ -86,7 +86,7 @@ export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting
     expect.equal([sent.outcomes, b.of('snapshot-closed')], [[OK], []])
   })
 
-  test('if a receiver refuses a snapshot, its sender gets the reason', async () => {
+  test('if a receiver rejects a snapshot, its sender gets the reason', async () => {
     const [a, b] = await pair()
     const sent = send(
       a,
@@ -154,7 +154,7 @@ export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting
     expect.is(sent.outcomes.length, 1)
   })
 
-  test('a peer accepts four snapshots at once from another one, and refuses more', async () => {
+  test('a peer accepts four snapshots at once from another one, and rejects more', async () => {
     const [a, b] = await pair()
     const sent = Array.from({ length: 6 }, () => send(a, b, ['x']))
     await opened(b, 4)
@@ -168,7 +168,7 @@ export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting
     expect.equal(later.outcomes, [OK])
   })
 
-  test('a snapshot of a peer that is not trusted is refused, and not reported', async () => {
+  test('a snapshot of a peer that is not trusted is rejected, and not reported', async () => {
     const [a, b] = await two()
     a.transport.dial(b.address)
     await world().until('both are connected', () => a.isTold(b.peer) && b.isTold(a.peer))

@@ -114,13 +114,13 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       expect.equal([a.news, b.news], [['peer-connected'], ['peer-connected']])
     })
 
-    test('an address without a peer id leads to the peer that answers there', async () => {
+    test('an address without a peer id leads to the peer that listens there', async () => {
       const [a, b] = await two()
       a.transport.dial(bare(b.address))
       await world.until('both are notified', () => a.isTold(b.peer) && b.isTold(a.peer))
     })
 
-    test('each question for a name is answered with its addresses, and nothing is dialled', async () => {
+    test('each name lookup returns its addresses, and nothing is dialled', async () => {
       const [a, b] = await two()
       const source = world.nameOf(b)
       a.transport.resolve(source)
@@ -144,7 +144,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       expect.equal(peers(), [b.peer, undefined])
     })
 
-    test('each dial to a connected peer is answered, and the peer is not notified', async () => {
+    test('each dial to a connected peer gets a result, and the peer is not notified', async () => {
       const [a, b] = await pair()
       a.transport.dial(b.address)
       await world.until('a second answer', () => a.of('peer-connected').length === 2)
@@ -155,7 +155,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       expect.equal(b.news, ['peer-connected'])
     })
 
-    test('two dials of one address at the same time get one answer', async () => {
+    test('two dials of one address at the same time get one response', async () => {
       const [a, b] = await two()
       a.transport.dial(b.address)
       a.transport.dial(b.address)
@@ -272,7 +272,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       ])
     })
 
-    test('if there are more bytes than a queue can hold, kv refuses new frames, and replication drops all waiting ones', async () => {
+    test('if there are more bytes than a queue can hold, kv rejects new frames, and replication drops all waiting ones', async () => {
       const [a, b] = await pair()
       const long = (number: number): Buffer => Buffer.alloc(4_000_000, number)
       for (let i = 1; i <= 6; i++)
@@ -289,7 +289,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       expect.equal(firstBytes('replication'), [6])
     })
 
-    test('on membership, answers to probes are dropped only after all other frames', async () => {
+    test('on membership, probe acks are dropped only after all other frames', async () => {
       const [a, b] = await two()
       a.transport.setAddresses(b.peer, [b.address])
       const answer = encodeMembershipFrame([

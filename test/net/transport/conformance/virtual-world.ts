@@ -17,7 +17,7 @@ export class VirtualWorld implements TransportWorld {
   readonly #transports = new Map<Endpoint, VirtualTransport>()
 
   constructor() {
-    this.#network.setHomes([]) // all are public, and relay for each other
+    this.#network.setHomes([]) // all nodes are public, and relay for each other
   }
 
   async start(): Promise<Endpoint> {

@@ -4,7 +4,7 @@ import { expect, suite } from '../../../harness.js'
 import { eventually } from '../../../process/processes.js'
 import { CLOSED, RespClient } from '../../../server/redis/resp-client.js'
 
-suite('the subscribers of a real node that is cut off', ({ test }) => {
+suite('the subscribers of a real node that is isolated', ({ test }) => {
   test(
     'get a gap from open and connect, or are disconnected; Redis clients of other nodes stay',
     async () => {

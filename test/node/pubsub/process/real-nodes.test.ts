@@ -4,7 +4,7 @@ import { eventually } from '../../../process/processes.js'
 import { startRealNode } from '../../../server/http/real-node.js'
 
 const channel = Buffer.from('news')
-/** Some are as large as allowed, which fills the link. */
+/** The size of a message. Some have the maximum size, which saturates the link. */
 const sizeOf = (index: number): number => (index % 1000 < 3 ? 1024 * 1024 : 16)
 const COUNT = 3000
 

@@ -29,7 +29,10 @@ interface Target {
   readonly tokens: Readonly<Record<'root' | 'web' | 'greedy', string>>
 }
 
-/** The tokens are made while the node trusts its machine. Then it starts again, and asks every client for one. */
+/**
+ * The tokens are made while the node trusts its machine. The node is then restarted, and requires a token from every
+ * client.
+ */
 async function start(environment: Readonly<Record<string, string>> = {}): Promise<Target> {
   const directory = temporaryDirectory()
   await writeSelfSigned({ hosts: ['127.0.0.1'], directory, days: 1 })
@@ -124,7 +127,7 @@ class Flood {
   readonly closed: string[] = []
   readonly #sockets: Socket[] = []
 
-  /** @param reads whether the connections read their answers */
+  /** @param reads whether the connections read their responses */
   async open(port: number, bytes: string, count: number, reads = true): Promise<this> {
     while (this.#sockets.length < count) {
       const socket = connect({ port, host: '127.0.0.1', localAddress: FLOODER }).on('error', () => {})
@@ -148,8 +151,8 @@ class Flood {
 
 const TOO_MANY = /HTTP\/1.1 429 [^]*Retry-After: 1\r\n[^]*too many connections/
 /**
- * What each connection sends, and what those get that have to make room. In a TLS handshake there is no way to say
- * anything.
+ * The bytes that each connection sends, and the error that evicted connections receive. No error can be sent during a
+ * TLS handshake.
  */
 const HALF_OPEN: Readonly<Record<string, readonly [bytes: string, error: RegExp]>> = {
   nothing: ['', /^$/],
@@ -195,7 +198,7 @@ suite('floods on a real node', ({ test }) => {
     flood.end()
   })
 
-  test('anonymous pipelines whose answers are never read delay no other client for long, and take little memory', async () => {
+  test('anonymous pipelines whose responses are never read delay no other client for long, and take little memory', async () => {
     const { node, port } = await target()
     const flood = await new Flood().open(port, 'GET /a HTTP/1.1\r\nHost:\r\n\r\n'.repeat(5000), 300, false)
     await expectServed(await target())
@@ -203,7 +206,7 @@ suite('floods on a real node', ({ test }) => {
     flood.end()
   })
 
-  test('oversized headers and bodies are refused, and memory stays flat', async () => {
+  test('oversized headers and bodies are rejected, and memory stays flat', async () => {
     const { node, port, tokens } = await target()
     const body = 'a'.repeat(2 * 1024 * 1024)
     const floods = [
@@ -236,7 +239,7 @@ suite('floods on a real node', ({ test }) => {
     await expectServed(await target())
   })
 
-  test('no spelling of a path or method gets around the rights', async () => {
+  test('no spelling of a path or method gets around the permissions', async () => {
     const { port, tokens } = await target()
     const spellings = (path: string): string[] => [
       `/livez/..${path}`,

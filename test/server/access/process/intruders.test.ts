@@ -21,7 +21,7 @@ interface Cluster {
 let started: Promise<Cluster> | undefined
 const cluster = (): Promise<Cluster> => (started ??= start())
 
-/** The first node trusts its machine. The others ask everybody for a token. */
+/** The first node trusts its machine. The others require a token from every client. */
 async function start(): Promise<Cluster> {
   const directories = [temporaryDirectory(), temporaryDirectory(), temporaryDirectory()]
   const node = (index: number, ...more: string[]): NodeProcess =>
@@ -170,7 +170,10 @@ const BEYOND_WEB = [
   'POST /v1/cluster/revoke?member=node0&force=true'
 ]
 
-/** The arguments of all other commands are ones, which serve as keys, numbers of keys and timeouts. */
+/**
+ * Arguments for specific commands. All other commands get the argument `1` throughout, which is valid as a key, a key
+ * count and a timeout.
+ */
 const ARGUMENTS: Readonly<Record<string, string>> = {
   memory: 'usage x',
   object: 'encoding x',
@@ -192,7 +195,7 @@ const commandLine = (name: string, arity: number): string =>
   `${name} ${ARGUMENTS[name] ?? '1 '.repeat(Math.abs(arity) - 1)}`.trim()
 
 suite('intruders on a real cluster', ({ test }) => {
-  test('without a valid token, every route but the health checks and the page answers 401', async () => {
+  test('without a valid token, every route but the health checks and the web UI returns 401', async () => {
     const { urls, tokens } = await cluster()
     const { paths } = JSON.parse((await send(urls[1], 'GET /openapi.json')).text) as { paths: Record<string, object> }
     const requests = Object.entries(paths)
@@ -259,7 +262,7 @@ suite('intruders on a real cluster', ({ test }) => {
     await node.kill()
   })
 
-  test('a lesser token gets 403 beyond its rights, and an answer within them', async () => {
+  test('a lesser token gets 403 beyond its permissions, and a response within them', async () => {
     const {
       urls: [, url],
       tokens
@@ -284,7 +287,7 @@ suite('intruders on a real cluster', ({ test }) => {
     await expectUnchanged(await cluster())
   })
 
-  test('without a valid token, every Redis command but those that authenticate or end is refused', async () => {
+  test('without a valid token, every Redis command but those that authenticate or end is rejected', async () => {
     const {
       urls: [, url],
       tokens
@@ -319,7 +322,7 @@ suite('intruders on a real cluster', ({ test }) => {
     await expectUnchanged(await cluster())
   })
 
-  test('a lesser token gets NOPERM for every Redis command beyond its rights', async () => {
+  test('a lesser token gets NOPERM for every Redis command beyond its permissions', async () => {
     const {
       urls: [, url],
       tokens
@@ -422,7 +425,7 @@ suite('intruders on a real cluster', ({ test }) => {
     expect.is(await run(`token revoke cli ${url}`, tokens['root']), '0 the token cli is revoked\n')
   })
 
-  test('logs have a line for each act and request, and neither they nor the disks have a secret', async () => {
+  test('logs have a line for each administrative action and request, and neither they nor the disks have a secret', async () => {
     const { nodes, urls, directories, tokens } = await cluster()
     await send(urls[1], `GET /${tokens['root']}`, tokens['web'])
     await send(urls[1], `DELETE /v1/tokens?name=${tokens['web']}`, tokens['root'])

@@ -91,15 +91,15 @@ suite('intruders on the peer port of a real cluster', ({ test, after }) => {
   test('a node with the secret but no invite is kept out', () =>
     expectKeptOut({ GOKEYDB_CLUSTER_SECRET: SECRET }, /admits only invited nodes/))
 
-  test('a used invite is refused', async () => {
+  test('a used invite is rejected', async () => {
     await expectRefused((await cluster()).invites[0] as string, 1, /has been used already/)
   })
 
-  test('an expired invite is refused', async () => {
+  test('an expired invite is rejected', async () => {
     await expectRefused((await run('invite', '--ttl', '1ms', (await cluster()).url)).stdout, 1, /has expired/)
   })
 
-  test('a forged invite is refused, and so is one that is cut short', async () => {
+  test('a forged invite is rejected, and so is one that is cut short', async () => {
     const [used = ''] = (await cluster()).invites
     const real = parseInvite(used) as Invite
     await expectRefused(
@@ -110,7 +110,7 @@ suite('intruders on the peer port of a real cluster', ({ test, after }) => {
     await expectRefused(used.slice(0, -30), 2, /is incomplete/)
   })
 
-  test('an outsider that speaks another protocol is disconnected, and learns nothing', async () => {
+  test('a non-member that speaks another protocol is disconnected, and learns nothing', async () => {
     const { url, multiaddr } = await cluster()
     const answers = await Promise.all(
       Array.from(
@@ -154,7 +154,7 @@ suite('intruders on the peer port of a real cluster', ({ test, after }) => {
     await (nodes[1] = new NodeProcess(['--data', directory])).ready()
   })
 
-  test('a revoked node is shut out and ends, its key is no administrator, and its copies are placed elsewhere', async () => {
+  test('a revoked node is shut out and exits, its key is no administrator, and its replicas are placed elsewhere', async () => {
     const { url, nodes, directories, invites } = await cluster()
     const invite = invites[2] as string
     const directory = join(

@@ -5,7 +5,7 @@ import { converse } from '../fixture.js'
 import { encoded, RespClient } from '../resp-client.js'
 
 suite('Redis clients of three real nodes', ({ test }) => {
-  test('are listed by every node, and wait longer than HTTP clients while their node is cut off', async () => {
+  test('are listed by every node, and wait longer than HTTP clients while their node is isolated', async () => {
     const cluster = await startCluster({ port: 0, partitions: 1 })
     try {
       const connect = (at: number): RespClient => new RespClient(Number(new URL(cluster.urls[at] as string).port))

@@ -4,7 +4,7 @@ import { converse } from '../fixture.js'
 import { CLOSED, RespClient } from '../resp-client.js'
 
 suite('a real node', ({ test }) => {
-  test('answers Redis clients on both ports in network.redis_database, and closes their connections when it stops', async () => {
+  test('serves Redis clients on both ports in network.redis_database, and closes their connections when it stops', async () => {
     const ownPort = await freePorts(1)
     const flags = [
       '--name',

@@ -15,7 +15,7 @@ function open(Class, tag, node, before, options = {}) {
 const queueOf = (name, tag = name) => open(Queue, tag, 0, [name])
 const workerOf = (name, work, { tag = name, node = 1, ...options } = {}) =>
   open(Worker, tag, node, [name, work], options)
-// From the first event on, so that none is missed while it connects.
+// Read from the first event, so that none is missed while the listener connects.
 const eventsOf = (name, tag = name) => open(QueueEvents, tag, 2, [name], { lastEventId: '0' })
 const completes = (queue, count) =>
   until(`${queue.name} has completed ${count} jobs`, async () => (await queue.getCompletedCount()) === count)
@@ -129,7 +129,7 @@ async function schedules() {
   await completes(queue, 3)
 }
 
-/** A worker takes a job, and is never heard of again. */
+/** A worker takes a job, and then disappears. */
 async function stalledJobs() {
   const queue = queueOf('exports')
   const { id } = await queue.add('export', {})

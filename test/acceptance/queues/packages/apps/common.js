@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 export const URLS = process.argv.slice(2)
 
-/** The URLs in turn. */
+/** Picks a URL round-robin. */
 export const urlAt = (index) => URLS[index % URLS.length]
 
 /** 0, 1, … `count - 1`. */
@@ -19,7 +19,7 @@ export async function until(what, condition) {
   }
 }
 
-/** For `error` events: the libraries would go on, and hide a refused command. */
+/** For `error` events: the libraries would continue, and hide a rejected command. */
 export function fail(error) {
   console.error(error)
   process.exit(1)

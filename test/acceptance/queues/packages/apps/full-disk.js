@@ -21,7 +21,7 @@ async function backlog(name, opts) {
   return queue
 }
 
-/** The node notices it a moment later. */
+/** The node notices the change a moment later. */
 async function become(next) {
   level = next
   await until(`adds are ${next === 'ample' ? 'taken' : 'refused'}`, () =>
@@ -40,7 +40,7 @@ async function work(queue, result) {
     assert.match(error.message, REFUSAL)
     refusals++
   })
-  // The first refusal is that of the search for stalled jobs, which only adds keys.
+  // The first rejection is that of the search for stalled jobs, which only adds keys.
   await until(`${queue.name} is empty`, async () => refusals > 1 || (await left(queue)) === 0)
   await worker.close(true)
 }
