@@ -1,10 +1,10 @@
 /**
- * `npm run build`: compiles the sources that have changed into `dist`, and bundles the program and the web page. Types
+ * `npm run build`: compiles the sources that have changed into `dist`, and bundles the program and the web UI. Types
  * are checked by `npm run lint`.
  *
  *   --no-tests    leaves `test` out
  *   --no-bundle   leaves the program's bundle out; `gokeydb` then runs from its modules, and starts more slowly
- *   --packed      after `npm pack`: only mends the archive
+ *   --packed      after `npm pack`: only patches the archive
  */
 import { execFileSync } from 'node:child_process'
 import {
@@ -59,7 +59,7 @@ function compile(folders) {
   mkdirSync('dist', { recursive: true })
   if (modules.length > 0) {
     say(`compiling ${modules.length === 1 ? modules[0] : `${modules.length} files`}`)
-    // Each file by itself. That is enough, because the sources have only syntax that can be erased.
+    // Compiles each file in isolation, which works because the sources use only erasable syntax.
     const compilerOptions = {
       noEmit: false,
       declaration: false,
@@ -85,7 +85,7 @@ function compile(folders) {
   writeFileSync(STAMPS, JSON.stringify({ ...before, ...stamps }))
 }
 
-/** Makes a folder of `dist` unless it is there. It gets its name only when it is complete. */
+/** Bundles into `dist/NAME` unless that exists. The folder is renamed into place when it is complete. */
 async function bundle(name, what, optionsList) {
   if (existsSync(`dist/${name}`)) return
   say(`bundling ${what}`)
@@ -111,7 +111,7 @@ const programOptions = () =>
     // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a
     // fifth longer.
     splitting: true,
-    // Every process keeps the text in memory. Names stay, for stack traces.
+    // Every process keeps the source text in memory. Names stay, for stack traces.
     minifyWhitespace: true,
     lineLimit: 160,
     // classic-level loads its native addon from its own folder.
@@ -134,7 +134,7 @@ function pageOptions() {
     .sort()
     .sort((a, b) => isShared(b) - isShared(a))
   const contents = styles.map((path) => `@import "./${path}";`).join('\n')
-  // preact is not installed with GoKeyDB, so its licence has to travel with the copy.
+  // preact is not installed with GoKeyDB, so its licence has to be in the bundle.
   const banner = { js: `/*! Includes preact. ${readFileSync('node_modules/preact/LICENSE', 'utf8')}*/` }
   return [
     {

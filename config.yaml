@@ -36,7 +36,7 @@ cluster:
   # fallback_secret: "the previous or the next secret"
   # fallback_secret_file: ./other-cluster-secret
   #   A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or
-  #   remove the secret without a stop: see docs/how-to/the-secret.md. Default: none.
+  #   remove the secret without a stop: see docs/how-to/secret-rotation.md. Default: none.
   # fallback_without_secret: false
   #   If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while
   #   you introduce or remove the secret, instead of a fallback secret. Default false.
@@ -104,7 +104,7 @@ network:
   #   with this setting never founds a cluster, unless it has cluster.expect. Default: none.
   # mdns: true
   #   With true, the node also looks for nodes with its secret on the local network, and its peer port listens at
-  #   0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/find-each-other.md). Default false.
+  #   0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/discovery.md). Default false.
   # client_address: db1.example.org:18080
   #   The HOST:PORT at which clients reach the HTTP port of this node, if that is not where it listens, as behind a port
   #   mapping. The list of members shows it, and Redis clients in Sentinel mode are sent there. Give each node its own
@@ -116,7 +116,7 @@ network:
   # drain: 3s
   #   How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to 10m,
   #   with a unit (3s, 500ms). Default 3s, or 0 if it runs at a terminal. For the load balancer's settings see
-  #   docs/how-to/behind-a-proxy.md.
+  #   docs/how-to/reverse-proxy.md.
   # tls:
   #   cert: ./tls/cert.pem
   #   key: ./tls/key.pem
