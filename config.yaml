@@ -23,11 +23,11 @@ cluster:
   #   more disks.
   # expect: 3
   #   Only for nodes without this file, as --expect or GOKEYDB_CLUSTER_EXPECT: they join the cluster that they find, or
-  #   else found one once this many of them have met, 1 to 100. A file names its nodes, and the first of them founds the
-  #   cluster. Default: none.
+  #   else bootstrap one once this many of them have met, 1 to 100. A file names its nodes, and the first of them
+  #   bootstraps the cluster. Default: none.
   # name: gokeydb
-  #   The cluster's name, default gokeydb: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are
-  #   refused. It cannot be changed once the cluster is founded.
+  #   The cluster's name, default gokeydb: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name
+  #   are rejected. It cannot be changed once the cluster is bootstrapped.
   # secret: "a long random text"
   # secret_file: ./cluster-secret
   #   Makes the cluster private: only nodes that know the secret can connect. Give either the secret itself, 1 to 1024
@@ -35,13 +35,13 @@ cluster:
   #   any node.
   # fallback_secret: "the previous or the next secret"
   # fallback_secret_file: ./other-cluster-secret
-  #   A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or
+  #   A second secret, with which this node connects to nodes that reject the first. It lets you introduce, change or
   #   remove the secret without a stop: see docs/how-to/secret-rotation.md. Default: none.
   # fallback_without_secret: false
   #   If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while
   #   you introduce or remove the secret, instead of a fallback secret. Default false.
   # prefer_zone: eu-west-1a
-  #   Keeps the masters and the coordinator in this zone, as far as it has copies. If nodes name different zones, the
+  #   Keeps the masters and the coordinator in this zone, as far as it has replicas. If nodes name different zones, the
   #   one that most of them name counts. Default: none, so masters are spread over all nodes.
 
 storage:
@@ -52,7 +52,7 @@ storage:
   #   and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's
   #   container (cgroup), or else unlimited.
   # copies: false
-  #   With false, the node is a member without copies: it passes requests on to the cluster that it joins, stores
+  #   With false, the node is a member without replicas: it forwards requests to the cluster that it joins, stores
   #   nothing, has no peer port, and may vanish at any time. Default true.
 
 network:
@@ -67,7 +67,7 @@ network:
   #   The libp2p port of the first node, counted up like `port`. Default 9080, or the first port of `listen`.
   # redis_port: 6379
   #   A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the
-  #   system choose. Default: none; the HTTP port answers Redis clients in any case.
+  #   system choose. Default: none; the HTTP port serves Redis clients in any case.
   # redis_database: 0
   #   The database in which a Redis connection begins: 0 to 65535, default 0. Database 0 is spread over all partitions,
   #   so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags.
@@ -79,7 +79,7 @@ network:
   # require_token: true
   #   With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and
   #   those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP
-  #   proxy or a sidecar makes strangers look local (docs/reference/security.md).
+  #   proxy or a sidecar makes remote clients look local (docs/reference/security.md).
   # access_log: true
   #   With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and
   #   values. That costs speed. Default false. Administrative acts are logged in any case.
@@ -100,8 +100,8 @@ network:
   #   Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other
   #   nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.
   # join: [/ip4/10.0.0.9/tcp/9080]
-  #   Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node
-  #   with this setting never founds a cluster, unless it has cluster.expect. Default: none.
+  #   Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A
+  #   node with this setting never bootstraps a cluster, unless it has cluster.expect. Default: none.
   # mdns: true
   #   With true, the node also looks for nodes with its secret on the local network, and its peer port listens at
   #   0.0.0.0 unless bind_ip or listen is given. Needs cluster.secret (docs/how-to/discovery.md). Default false.
@@ -110,11 +110,11 @@ network:
   #   mapping. The list of members shows it, and Redis clients in Sentinel mode are sent there. Give each node its own
   #   with --client-address or GOKEYDB_NETWORK_CLIENT_ADDRESS. Default: none. See docs/how-to/redis-failover.md.
   # zone: eu-west-1a
-  #   The zone of this node, such as a rack or a data centre: a name like that of a node. The copies of each partition
+  #   The zone of this node, such as a rack or a data centre: a name like that of a node. The replicas of each partition
   #   are spread over the zones. If nodes in several zones share this file, give each its own with --zone or
   #   GOKEYDB_NETWORK_ZONE. Default: none. See docs/how-to/zones.md.
   # drain: 3s
-  #   How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to 10m,
+  #   How long a stopping node keeps serving while /readyz returns 503, so that load balancers notice in time: 0 to 10m,
   #   with a unit (3s, 500ms). Default 3s, or 0 if it runs at a terminal. For the load balancer's settings see
   #   docs/how-to/reverse-proxy.md.
   # tls:
@@ -130,7 +130,7 @@ network:
   # origins: ["https://shop.example", "http://localhost:3000"]
   #   Origins of web pages that may use the nodes from a browser; "*" allows every page. Browsers may also reach the
   #   nodes by the host names in this list. Pages inside an app have an origin too, such as capacitor://localhost.
-  #   Default: none; browsers then get answers only if they use an IP address, localhost or a name in `hosts`.
+  #   Default: none; browsers are then served only if they use an IP address, localhost or a name in `hosts`.
 
 # tuning:
 #   heartbeat_ms: 100
@@ -142,19 +142,19 @@ network:
 #     avoids elections on slow disks and networks; lowering it shortens failovers.
 #   clock_drift_percent_max: 0
 #     Percent by which one node's clock may run slower than another's, 0 to 20, default 0, which means that the drift is
-#     unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; 20 is
-#     safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks
-#     may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed
-#     master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after
-#     it starts.
+#     unknown. If it is set, a master serves reads without contacting its slaves. Use the same value for all nodes; 20
+#     is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their
+#     clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a
+#     failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats
+#     after it starts.
 #   probe_interval_ms: 1000
 #     Milliseconds between the health probes that a node sends, 200 to 10000, default 1000. It must be more than
 #     (1.8 * probe_timeout_ms) + 90. Raising it saves traffic; lowering it finds dead nodes sooner.
 #   probe_timeout_ms: 500
-#     Milliseconds to wait for a probe's answer before other nodes are asked to probe too, 10 to 5000, default 500.
+#     Milliseconds to wait for a probe's ack before probing indirectly through other nodes, 10 to 5000, default 500.
 #     Raising it tolerates slow networks; lowering it finds dead nodes sooner.
 #   sync_interval_ms: 30000
-#     Milliseconds between two exchanges of the whole member list with another node, 200 to 3600000, default 30000, at
+#     Milliseconds between two exchanges of the full member list with another node, 200 to 3600000, default 30000, at
 #     least probe_interval_ms. Raising it saves traffic; lowering it corrects missed updates sooner.
 #   reconnect_interval_ms: 10000
 #     Milliseconds between two attempts to reconnect to dead members, 200 to 3600000, default 10000, at least
@@ -167,18 +167,18 @@ network:
 #   replace_after_ms: 300000
 #     Milliseconds that a member must be unreachable before its replicas are placed on other nodes, 1000 to 2592000000,
 #     default 300000 (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores
-#     the copies sooner.
+#     the replicas sooner.
 #   timeout_ms_default: 5000
 #     Milliseconds that an HTTP request may take if it has no ?timeout= of its own, 1 to 60000, default 5000. Raising it lets
 #     requests wait for longer failovers; lowering it returns 503 and 504 sooner.
 #   requests_max: 10000
 #     Client requests that may wait in one node at a time, 1 to 65536, default 10000, or fewer with a low
-#     storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it
+#     storage.memory; further ones are rejected with 429. Raising it accepts larger bursts and costs memory; lowering it
 #     protects a small machine.
 #   log_retain_bytes: 67108864
 #     Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, 8388608 to 1073741824,
-#     default 67108864 (64 MiB). A slave that has missed more gets a copy of the whole partition. Raising it avoids such
-#     copies; lowering it saves space, and shortens a start while a slave is behind.
+#     default 67108864 (64 MiB). A slave that has missed more gets a snapshot of the whole partition. Raising it avoids
+#     such snapshot transfers; lowering it saves space, and shortens a start while a slave is behind.
 #   history_bytes: 268435456
 #     Bytes of disk space for past changes, from which watches continue, 1048576 to 4294967296, default 268435456 (256
 #     MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away

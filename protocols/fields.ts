@@ -175,7 +175,7 @@ export function readMultiaddr(reader: Reader, into: Multiaddr[]): void {
 export function writeMultiaddrs(writer: Writer, field: number, multiaddrs: readonly Multiaddr[]): void {
   assert(multiaddrs.length <= MULTIADDR_COUNT_MAX, 'a member announces more multiaddrs than a receiver accepts')
   for (const multiaddr of multiaddrs) {
-    assert(isMultiaddrText(multiaddr), 'a member announces a multiaddr that a receiver refuses')
+    assert(isMultiaddrText(multiaddr), 'a member announces a multiaddr that a receiver rejects')
     writer.string(field, multiaddr)
   }
 }
@@ -187,7 +187,7 @@ export function readHttp(reader: Reader): string {
 }
 
 export function writeHttp(writer: Writer, field: number, http: string): void {
-  assert(isHttpText(http), 'a member announces an HTTP address that a receiver refuses')
+  assert(isHttpText(http), 'a member announces an HTTP address that a receiver rejects')
   writer.string(field, http)
 }
 

@@ -76,9 +76,9 @@ function bucketRangesProblem({
   const count = partitions.length
   if (count < 1 || count > MAP_PARTITION_COUNT_MAX) return `a cluster cannot have ${count} partitions`
   if (!isPartitionCount(foundingPartitionCount))
-    return `a cluster cannot be founded with ${foundingPartitionCount} partitions`
+    return `a cluster cannot be bootstrapped with ${foundingPartitionCount} partitions`
   if (partitionIdMax < foundingPartitionCount - 1)
-    return `${foundingPartitionCount} partitions were founded, but ${partitionIdMax} is the highest id assigned so far`
+    return `the cluster was bootstrapped with ${foundingPartitionCount} partitions, but ${partitionIdMax} is the highest id assigned so far`
   if (partitionIdMax === SYSTEM_PARTITION) return 'another partition has the id of the system partition'
   const ids = new Set<PartitionId>()
   let next = 0

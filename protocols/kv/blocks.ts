@@ -124,7 +124,7 @@ export function decodeSentBlocks(body: Buffer): SentBlock[] {
     const keysAt = at + BLOCK_HEAD_BYTES
     const end = keysAt > body.length ? Infinity : keysAt + body.readUInt32BE(at + 15)
     const name = `block ${blocks.length + 1}, at byte ${at},`
-    if (end > body.length) throw new DecodeError(`${name} is cut off`)
+    if (end > body.length) throw new DecodeError(`${name} is truncated`)
     if (blocks.length === BLOCKS_COUNT_MAX) throw new DecodeError(`has more than ${BLOCKS_COUNT_MAX} blocks`)
     const mode = MODES[body[at + 14] as number]
     if (mode === undefined) throw new DecodeError(`${name} has a mode other than 0 (keep) and 1 (replace)`)
@@ -153,7 +153,7 @@ export function checkBlock(block: Block, visit?: (key: SavedKeyCursor) => void):
   if (!isPlain && (!Number.isSafeInteger(sequence) || sequence < 1))
     throw new DecodeError('its sequence number must be at least 1')
   if (!Number.isInteger(deadlineMs) || deadlineMs < 0 || deadlineMs > TIME_MS_MAX)
-    throw new DecodeError('its deadline is not a time in ms since 1970')
+    throw new DecodeError('its deadline is not a Unix time in ms')
   const at = new SavedKeyCursor(keys)
   if (!at.next()) throw new DecodeError('it has no keys')
   const { bucket } = at

@@ -136,7 +136,7 @@ export class SavedKeyCursor {
       at + HEAD_BYTES + (kind === KIND.expiring ? EXPIRY_BYTES : 0) + (type === undefined ? 0 : NUMBER_BYTES)
     const valueAt = keyAt + pairAt(bytes, at + 5)
     const end = valueAt + (pairAt(bytes, at + 7) << 8) + (bytes[at + 9] ?? 0)
-    if (end > bytes.length) throw new DecodeError(`key ${this.count} is cut off`)
+    if (end > bytes.length) throw new DecodeError(`key ${this.count} is truncated`)
     this.bucket = pairAt(bytes, at + 1)
     this.database = pairAt(bytes, at + 3)
     this.isDeleted = kind === KIND.deleted

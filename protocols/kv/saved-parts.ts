@@ -51,7 +51,7 @@ export function decodeElements(value: Uint8Array): Element[] {
   const text = Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1')
   let at = 0
   const take = (length: number): ByteString => {
-    if (at + length > text.length) throw new DecodeError('an element of a collection is cut off')
+    if (at + length > text.length) throw new DecodeError('an element of a collection is truncated')
     return text.slice(at, (at += length))
   }
   const byte = (): number => take(1).charCodeAt(0)

@@ -5,7 +5,7 @@ export const SNAPSHOT_PROTOCOL = '/gokeydb/snapshot/1.0.0'
  * A receiver rejects a snapshot with this reason if it has to delete its old replica first, and the header lacks
  * `isVerified`.
  */
-export const SNAPSHOT_NOT_VERIFIED = 'the old copy has to be deleted first, so the sender has to verify its own'
+export const SNAPSHOT_NOT_VERIFIED = 'the old replica has to be deleted first, so the sender has to verify its own'
 
 const KIB = 1024
 const MIB = 1024 * KIB

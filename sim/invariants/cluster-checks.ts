@@ -127,7 +127,7 @@ export class ClusterChecks implements ClusterHistory {
         'copy-kept',
         node,
         partition,
-        `it gives up a copy of ${keyCount} keys before it has a newer one`
+        `it discards a replica of ${keyCount} keys before it has a newer one`
       )
   }
 

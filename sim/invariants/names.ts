@@ -36,7 +36,7 @@ export const INVARIANTS = {
    * A slave keeps its old data while it receives a snapshot: if the master is lost meanwhile, that data may be the only
    * copy left.
    */
-  'copy-kept': 'an old copy stays until the new one is complete',
+  'copy-kept': 'an old replica stays until the new one is complete',
   /**
    * On one disk, a bucket (hash slot) belongs to a single replica: splits and merges move the bucket in one atomic
    * write (a batch).
@@ -65,7 +65,7 @@ export const INVARIANTS = {
   /** The first invite or revocation closes a cluster. A cancelled invite counts as none. */
   'invited-only': 'a closed cluster admits no peer without an invite',
   /** Applies to a node as soon as the revocation is in its durable map. */
-  'revoked-shut-out': 'a revoked peer is sent nothing but handshakes and refusals',
+  'revoked-shut-out': 'a revoked peer is sent nothing but handshakes and rejections',
   'token-stays-revoked': 'a revoked token never returns',
   /** At the end all replicas of a partition are equal byte by byte. */
   'replicas-equal': 'all replicas are equal in the end'
@@ -74,14 +74,14 @@ export const INVARIANTS = {
 /** Further checks of a run, most of them after healing (when all injected faults have ended). */
 export const RUN_PROMISES = {
   /** Every client history is linearizable (Herlihy and Wing 1990). */
-  linearizability: 'every operation takes effect at one moment between its call and its answer',
+  linearizability: 'every operation takes effect at one moment between its call and its response',
   /** Even if partitions split, merge and move, a later operation on a key never gets an earlier revision. */
   'revision-order': 'the revision of a key never falls',
   /**
    * A local read reports an age: an upper bound on its staleness. If the age is 2 s, it must reflect every write
    * acknowledged more than 2 s ago.
    */
-  'stated-age': 'no answer is older than the node reported',
+  'stated-age': 'no response is older than the node reported',
   /**
    * In a healed cluster every slave is in contact with its master, so no node may serve a local read with "age
    * unknown".
@@ -97,13 +97,13 @@ export const RUN_PROMISES = {
    * cluster map's Raft group.
    */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
-  zones: 'a healed cluster spreads copies and votes evenly over the zones, and has its masters in the preferred one',
+  zones: 'a healed cluster spreads replicas and votes evenly over the zones, and has its masters in the preferred one',
   /** Checked only on nodes that have had no fault, and only until the first fault that may affect all nodes. */
   'zone-steps': 'no placement and no step of a move spreads a group worse than it has to',
   /** A zone whose loss is reported as tolerable is killed at the end. All keys must then be readable and writable. */
   'zone-claim': 'a node says that a zone may fail exactly if that is true',
   /** Every admin command gets a timely and correct response, and its effect persists. */
-  commands: 'a command that was answered "done" has taken effect',
+  commands: 'a command that returned "done" has taken effect',
   /**
    * A setting is changed by a request: an operator's command, or an edit of a configuration file. The same edit, rolled
    * out to several nodes, counts as one request. This check also requires each node to log the outcome of every edit of
@@ -151,7 +151,7 @@ export const RUN_PROMISES = {
   /** Values without a good replica or without a majority are healed by a set or a delete. */
   'damage-healed': 'a healed cluster finds and repairs all damage, and then reports none',
   /** Checked only if no replica moves. A scrub verdict without a majority, or without damage, is also a violation. */
-  'needless-refill': 'a copy is replaced only if it is outvoted or behind, or a repair by value cannot mend it',
+  'needless-refill': 'a replica is replaced only if it is outvoted or behind, or a repair by value cannot fix it',
   /** This check and the next seven run only in scenarios with a `pubsub` step. They are in `sim/pubsub`. */
   'pubsub-delivery': 'a subscriber gets only what was published to a topic that it has at that moment',
   'pubsub-order': 'the messages of one node arrive in the order in which they were published',
@@ -161,44 +161,45 @@ export const RUN_PROMISES = {
   'pubsub-needless-gap': 'no subscriber gets a gap in a healthy cluster',
   'pubsub-needless': 'a message is sent only to nodes that have a subscriber, or just had one',
   'pubsub-count': 'the reply of PUBLISH and the counts of subscribers cover exactly the connected nodes',
-  'pubsub-answer': 'every call is answered once, SUBSCRIBE and UNSUBSCRIBE within 2 s',
+  'pubsub-answer': 'every call gets exactly one reply, SUBSCRIBE and UNSUBSCRIBE within 2 s',
   'pubsub-forgotten': 'no node keeps a topic that has no subscriber',
   'no-crash': 'no process stops by itself',
   determinism: 'a run depends only on its scenario and seed',
-  'client-contract': 'clients get only answers that the API allows'
+  'client-contract': 'clients get only responses that the API allows'
 } as const
 
 /** The guarantees of the store. They are checked in runs that have a `store` load, by `sim/store`. */
 export const STORE_PROMISES = {
-  program: 'a program runs at most once, between its call and its answer, with the replies and changes of the model',
+  program: 'a program runs at most once, between its call and its response, with the replies and changes of the model',
   'reply-kept': 'the reply of a program is kept until its node has it',
   watched: 'a transaction after WATCH commits only if its key was not written since',
   'left-client': 'a blocking command takes no element that was pushed after it was cancelled',
   woken: 'no blocking command stays asleep beside an element',
   'in-line': 'a blocking command takes an element only if enough are left for those that arrived before it',
   'no-polling': 'commands that wait in a calm cluster cause no further request',
-  drains: 'a full disk refuses what only adds, and lets workers empty a queue',
+  drains: 'a full disk rejects commands that only add data, and lets workers empty a queue',
   trees: 'each record of a tree is reached once and counted, and garbage is removed',
   /**
    * Includes conflicts, revisions, reads and counts. A write with the outcome `unchanged` is in no log, and an
    * `unknown` one at most once.
    */
-  'store-answers': "every answer is the model's, at a point between the call and the answer",
+  'store-answers': "every response is the model's, at a point between the call and the response",
   /**
    * Keys, revisions, expiry times, counts and the logged time on each disk are compared with the model's at the
    * replica's applied index.
    */
   'visible-state': 'replicas with the same applied index show the same keys, ending keys included',
-  expiry: 'no key ends early, comes back, or is seen too long',
+  expiry: 'no key expires early, comes back, or is seen too long',
   watch: 'no change is missed, doubled or out of order in a watch',
   scan: 'a scan has every key that stood throughout, once, and no key that was not there',
   backup:
-    "an export for a backup has exactly the keys of one point of its partition's log, which is after all earlier answers",
-  block: 'a block is applied at most once, before any answer that says so, and the scrub finds no difference after it',
-  counter: 'a counter raised N times shows N, whatever was repeated',
+    "an export for a backup has exactly the keys of one point of its partition's log, which is after all earlier responses",
+  block:
+    'a block is applied at most once, before any response that says so, and the scrub finds no difference after it',
+  counter: 'a counter incremented N times shows N, whatever was retried',
   fencing: 'no write with an old fencing token is applied',
   /** Nodes that were told to stop do not count, even if they still run. */
-  deploy: 'when a new node of a rolling deploy is ready, any one node may be stopped for good',
+  deploy: 'when a new node of a rolling deploy is ready, any one node may be stopped permanently',
   'deploy-ends': 'a rolling deploy ends, and the replaced members are removed from the map',
   /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */
   upgrade: 'a cluster uses no cluster version that one of its members does not know'

@@ -93,7 +93,7 @@ function parse(args: readonly string[]): Parsed | { readonly problem: string } {
     if (text === undefined) continue
     const count = Number(text)
     if (!Number.isInteger(count) || count < 1 || count > max)
-      return { problem: `${name}: ${text} is no whole number from 1 to ${max}` }
+      return { problem: `${name}: ${text} is not an integer from 1 to ${max}` }
     counts.set(name, count)
   }
   return {

@@ -87,7 +87,7 @@ export function revokingScenario(seed: string, options: DrawOptions): Scenario {
   const steps = random.chance(1, 2)
     ? base.steps
     : base.steps.filter(({ action }) => action.do === 'start' || action.do === 'scale')
-  const about = 'Nodes restart and are cut off while tokens are revoked.'
+  const about = 'Nodes restart and are isolated while tokens are revoked.'
   return drawRevocations(random, { ...base, name: `revocations ${seed}`, about, steps })
 }
 

@@ -186,7 +186,7 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
   }
   return {
     name: `losses ${seed}`,
-    about: 'Machines are lost for good, and replaced or not.',
+    about: 'Machines are permanently lost, and replaced or not.',
     nodes,
     partitions: pick(random, [1, 1, 2, 4]),
     groups: undefined,

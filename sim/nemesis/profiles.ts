@@ -106,7 +106,7 @@ const ROWS = [
   },
   {
     name: 'losses',
-    help: 'machines are lost for good and may be replaced, while partitions split, merge and move',
+    help: 'machines are permanently lost and may be replaced, while partitions split, merge and move',
     generate: losingScenario,
     seeds: 34,
     rejects: ['nodes']
@@ -187,7 +187,7 @@ const ROWS = [
   },
   {
     name: 'revocations',
-    help: 'nodes restart and are cut off while tokens are revoked, whose holders go on trying',
+    help: 'nodes restart and are isolated while tokens are revoked, whose holders keep retrying',
     generate: revokingScenario,
     seeds: 8,
     decorate: addRevocations,

@@ -22,7 +22,7 @@ export function withoutCopiesScenario(seed: string, options: DrawOptions): Scena
   return {
     ...base,
     name: `no-copies ${seed}`,
-    about: 'Members without copies come and go, while partitions split and merge.',
+    about: 'Members without replicas come and go, while partitions split and merge.',
     tuning: { ...base.tuning, replaceAfterMs: pick([300, 300, 1000]) },
     clients: undefined,
     store: {

@@ -80,7 +80,7 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
   return {
     ...base,
     name: `zones ${seed}`,
-    about: 'Copies are spread over zones, which fail and return.',
+    about: 'Replicas are spread over zones, which fail and return.',
     nodes: names.length,
     partitions: pick(random, [1, 1, 2, 2, 4]),
     groups: replicas === 0 ? [named.slice(0, 3), named.slice(-3)] : undefined,

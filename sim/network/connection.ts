@@ -210,7 +210,7 @@ export class End implements LinkEnd {
     this.isBroken = true
     this.#isHalfOpen = true
     this.owner.events.after(TCP_GIVES_UP_US, () => {
-      if (this.#isHalfOpen) this.close('no answer')
+      if (this.#isHalfOpen) this.close('no response')
     })
   }
 

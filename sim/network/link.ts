@@ -238,7 +238,7 @@ export class Link {
   #vanish(end: LinkEnd): void {
     if (this.isCut) {
       end.isSilent = true
-      end.noticeIn(this.#options.cutNoticedUs, 'no answer')
+      end.noticeIn(this.#options.cutNoticedUs, 'no response')
     } else if (!end.other.isOpen) {
       const back = end.other.link
       end.noticeIn(
@@ -254,7 +254,7 @@ export class Link {
     if (frame.isDropped || end.isBroken || !end.other.isOpen) return
     if (this.isCut) {
       end.isBroken = true
-      end.noticeIn(this.#options.cutNoticedUs, 'no answer')
+      end.noticeIn(this.#options.cutNoticedUs, 'no response')
     } else if (frame.isCorrupt) {
       end.isBroken = true
       end.other.close('a frame was corrupted in transit')

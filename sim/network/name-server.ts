@@ -33,7 +33,7 @@ export class NameServer {
 
   answer(source: AddressSource): Resolution {
     if (this.#find('failing') !== undefined)
-      return { multiaddrs: [], error: `the name server gives no answer for ${source}` }
+      return { multiaddrs: [], error: `the name server gives no response for ${source}` }
     const addresses = this.#find('stale')?.get(source) ?? this.records.get(source)?.() ?? []
     return { multiaddrs: [...addresses].sort().slice(0, SOURCE_ADDRESSES_MAX), error: undefined }
   }

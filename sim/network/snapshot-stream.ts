@@ -103,7 +103,7 @@ export class SnapshotStream implements EndStream {
     if (this.#isReceiverOver) return
     this.#isReceiverOver = true
     this.receiver.link.carry(this.receiver, SIGNAL_BYTES, () => {
-      this.#endSender(error === undefined ? undefined : `the receiver gave up: ${error}`)
+      this.#endSender(error === undefined ? undefined : `the receiver aborted: ${error}`)
     })
     this.#forgetIfOver()
   }

@@ -282,7 +282,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
       // Each side pings the other on the old connection, gets no response, and closes it. A relayed connection is
       // closed in favour of a direct one even if it responds.
       this.events.after(INCUMBENT_ANSWER_US, () => {
-        for (const end of dead) end.close('this connection does not answer, but a newer one does')
+        for (const end of dead) end.close('this connection does not respond, but a newer one does')
       })
       const back = legs && new Circuit(this, this.#seed, legs[1].other, legs[0].other)
       const forth = legs && new Circuit(this, this.#seed, ...legs)
@@ -355,7 +355,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
       [...this.#snapshots.values()].filter((stream) => stream.receiver.owner === receiver.owner).length >=
       snapshotLimits.totalMax
     ) {
-      refuse('the receiver gave up: too many snapshots at once')
+      refuse('the receiver aborted: too many snapshots at once')
       return
     }
     const number = ++this.#snapshotCount

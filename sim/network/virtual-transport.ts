@@ -388,7 +388,7 @@ export class VirtualTransport implements Transport, EndOwner {
         this.#network.isHidden(address, this.address)
       if (isSilent)
         this.events.after(DIAL_TIMEOUT_US, () => {
-          failed(`no answer within ${DIAL_TIMEOUT_US / 1000} ms`, false)
+          failed(`no response within ${DIAL_TIMEOUT_US / 1000} ms`, false)
         })
       else if (other === this) failed(DIALLED_SELF, false)
       else if (other === undefined) failed(`nothing listens at ${address}`, true)

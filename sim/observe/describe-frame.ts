@@ -61,7 +61,7 @@ export function describeReplication(message: ReplicationMessage): string {
     }
     case 'append-reply': {
       const { accepted, index, hintTerm, round, snapshotWanted, quiesceSession } = message
-      return `append-reply ${place} ${accepted ? `accepted ${index}` : `refused, try ${index}/${hintTerm}`} round ${round}${snapshotWanted ? ' wants a snapshot' : ''}${quiesceSession === 0 ? '' : ' quiescent'}`
+      return `append-reply ${place} ${accepted ? `accepted ${index}` : `rejected, try ${index}/${hintTerm}`} round ${round}${snapshotWanted ? ' wants a snapshot' : ''}${quiesceSession === 0 ? '' : ' quiescent'}`
     }
     case 'vote-request': {
       const { preVote, transfer, lastIndex, lastTerm } = message
@@ -172,7 +172,7 @@ function describeKv(message: KvMessage): string {
     case 'missing':
       return `missing #${response.id}`
     case 'query':
-      return `${response.result.kind} answered #${response.id}`
+      return `${response.result.kind} acknowledged #${response.id}`
     case 'failed':
       return `failed #${response.id} ${response.code}${response.master === undefined ? '' : ` master ${response.master}`}: ${response.reason}`
     case 'result': {
@@ -228,7 +228,7 @@ function describeMapCommand(command: MapCommand): string {
     case 'add-invite':
       return `add the invite ${command.key}`
     case 'cancel-invites':
-      return `cancel the invites as of epoch ${command.epoch}${command.reopens ? ', and ask for none' : ''}`
+      return `cancel the invites as of epoch ${command.epoch}${command.reopens ? ', and request none' : ''}`
     case 'revoke-node':
       return `revoke the node ${command.peer}`
     case 'finish':
@@ -259,7 +259,7 @@ function describeCluster(message: ClusterMessage): string {
     case 'found-accept':
       return `found-accept ${message.clusterId.slice(0, 8)}`
     case 'map-request':
-      return `map-request ${message.epoch === undefined ? 'for the whole map' : `beyond epoch ${message.epoch}`}`
+      return `map-request ${message.epoch === undefined ? 'for the full map' : `beyond epoch ${message.epoch}`}`
     case 'map':
       return `map epoch ${message.map.epoch}, ${message.map.members.length} members, ${message.map.partitions.length} partitions`
     case 'map-changes':

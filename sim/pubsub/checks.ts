@@ -87,9 +87,9 @@ export class Checks {
     if (message.receiverCount === undefined || (end !== undefined && end.calledUs < dueUs)) return
     const known = this.#knows(from, process, begin, calledUs, dueUs)
     if (known === undefined) return
-    this.#totals.add(`pubsub deliveries promised: ${known}`)
+    this.#totals.add(`pubsub deliveries guaranteed: ${known}`)
     if (from !== process && links.since('steady', from, process, calledUs, dueUs) === Infinity)
-      this.#totals.add('pubsub: promised deliveries that met a fault')
+      this.#totals.add('pubsub: guaranteed deliveries that met a fault')
     if (got.has(message)) return
     const subscriber = `the subscriber of ${topicText(topic)} since ${timeText(begin.answeredUs)}`
     this.#violate('pubsub-promise', `${subscriber} (${known}) did not get ${messageText(message)}`, process.node.name)

@@ -29,7 +29,7 @@ export function headerHtml(recording: Recording, data: PageData, again: string):
   const broken = data.keys.filter(({ verdict }) => verdict === 'illegal' || verdict === 'unknown')
   const pill =
     count === 0
-      ? '<span class="pill">every promise kept</span>'
+      ? '<span class="pill">no invariant violated</span>'
       : `<span class="pill bad">${plural(count, 'violation')}</span>`
   const figures: ReadonlyArray<readonly [string, string]> = [
     ['seed', seed],

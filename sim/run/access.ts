@@ -66,7 +66,7 @@ export class Access {
     for (const node of context.world.nodes.values()) {
       node.Driver = class extends SimulatedDriver {
         override fatal(reason: string): void {
-          if (!stubborn.has(node.peer) || !reason.includes('refused this node')) super.fatal(reason)
+          if (!stubborn.has(node.peer) || !reason.includes('rejected this node')) super.fatal(reason)
         }
       }
     }

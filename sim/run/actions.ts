@@ -190,7 +190,7 @@ export class Actions {
         world.readdress(name)
         return note(`${name} gets the address ${node.address}`)
       case 'strangers':
-        note(`${action.count} strangers visit ${name} for ${ms(action.forUs)}`)
+        note(`${action.count} non-members connect to ${name} for ${ms(action.forUs)}`)
         this.#strangers.visit(node, action, selection.random)
         return
       case 'disk':
@@ -223,7 +223,7 @@ export class Actions {
 
   #leave(name: string, through: VirtualNode | undefined, note: (text: string) => void): void {
     if (through?.driver === undefined) return
-    note(`${name} leaves, asked through ${through.name}`)
+    note(`${name} leaves, requested through ${through.name}`)
     this.#context.commands.leave(name, through)
   }
 
@@ -342,7 +342,7 @@ export class Actions {
     const { world, commands } = this.#context
     const { name, peer } = node
     if (node.isGone || node.isStolen || !canSpare(this.#context, node)) return
-    note(`${name} is lost for good`)
+    note(`${name} is permanently lost`)
     world.lose(name)
     this.lost.add(name)
     if (declaredUs !== undefined) {
@@ -357,7 +357,7 @@ export class Actions {
   #revoke(action: Action & { readonly do: 'revoke' }, node: VirtualNode, note: (text: string) => void): void {
     if (node.isGone || node.isStolen || node.driver?.status().admitted !== true || !canSpare(this.#context, node))
       return
-    note(`${node.name} is to be revoked${action.stubborn ? ', and ignores refusals' : ''}`)
+    note(`${node.name} is to be revoked${action.stubborn ? ', and ignores rejections' : ''}`)
     this.access.revoke(
       node,
       action,
@@ -417,7 +417,7 @@ export class Actions {
         }
         return
       case 'without-copies':
-        note(`${action.count} members without copies come and go`)
+        note(`${action.count} members without replicas come and go`)
         this.withoutCopies.begin(action, selection.random)
         return
       case 'pubsub':
@@ -617,7 +617,10 @@ export class Actions {
     const expected = action.answer
     if (node?.driver === undefined) {
       if (expected !== undefined)
-        this.#context.violate('expectation', `step ${step.id}: ${action.through} does not run and cannot be asked`)
+        this.#context.violate(
+          'expectation',
+          `step ${step.id}: ${action.through} is not running and cannot take requests`
+        )
       return
     }
     const request: Request = {
@@ -640,7 +643,7 @@ export class Actions {
       if (!isMet)
         this.#context.violate(
           'expectation',
-          `${action.do} ${action.key} through ${node.name} was answered ${text}${value === undefined ? '' : ` (${value})`}; expected ${expected}`,
+          `${action.do} ${action.key} through ${node.name} returned ${text}${value === undefined ? '' : ` (${value})`}; expected ${expected}`,
           node.name
         )
     })

@@ -74,13 +74,13 @@ async function vagueAgeNow(
           waiting--
           const vagueness = answer === undefined ? undefined : vaguenessOf(answer, ageMsMax)
           if (vagueness !== undefined)
-            problems.push(`${name} answers a local read of partition ${partition} with ${vagueness}`)
+            problems.push(`${name} serves a local read of partition ${partition} with ${vagueness}`)
         }
       )
     }
   }
   await world.until(() => waiting === 0, 2 * ANSWER_MS)
-  return waiting === 0 ? problems[0] : `${waiting} local reads were not answered`
+  return waiting === 0 ? problems[0] : `${waiting} local reads got no response`
 }
 
 /**

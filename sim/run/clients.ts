@@ -129,7 +129,7 @@ export class Clients {
           ? { ...given, value: Buffer.from(unpadded(Buffer.from(given.value).toString(), this.#paddedOneIn)) }
           : given
       if (!this.#waiting.delete(number)) {
-        this.#listener.broken(`operation ${number} was answered twice, now with ${answerText(result)}`)
+        this.#listener.broken(`operation ${number} got two responses, now with ${answerText(result)}`)
         return
       }
       const isDone = this.history.answered(number, result, events.nowUs)

@@ -171,13 +171,13 @@ export class Commands {
     for (const [peer, name] of this.#declared) {
       const problem = staying(nodes, (member) => member.peer === peer)
       if (problem !== undefined)
-        return `${name} is lost and was declared gone: ${problem}; the last answer was "${this.#asked.findLast(({ text }) => text === `leave ${name}`)?.answer}"`
+        return `${name} is lost and was declared gone: ${problem}; the last response was "${this.#asked.findLast(({ text }) => text === `leave ${name}`)?.answer}"`
     }
     for (const { text, answer, isRevoked, through, processNumber, broken } of this.#asked) {
       if (answer === undefined && through.processNumber === processNumber)
-        return `"${text}" through ${through.name} was never answered`
+        return `"${text}" through ${through.name} never got a response`
       const problem = answer === DONE && !isRevoked ? broken(nodes) : undefined
-      if (problem !== undefined) return `"${text}" through ${through.name} was answered "done": ${problem}`
+      if (problem !== undefined) return `"${text}" through ${through.name} returned "done": ${problem}`
     }
     return undefined
   }

@@ -129,7 +129,7 @@ export class Damage {
       ({ action }) => action.do === 'disk' && action.fault === 'bit-rot-data'
     )
     context.world.onValueLost = (key) => {
-      this.totals.add('damage: answers that a value is lost')
+      this.totals.add('damage: responses that a value is lost')
       if (!harmsOtherwise && ![...this.#destroyed.keys()].some((each) => new RegExp(`${each}\\b`).test(key)))
         context.violate('nothing-lost', `a client is told that ${key} is lost, but a good copy was left`)
     }
@@ -307,7 +307,11 @@ export class Damage {
     world.events.after(LOG_DROP_US, () => {
       const others = [...world.nodes.keys()].filter((other) => other !== name)
       if (others.every((other) => observer.logOf(other, partition).base <= commitIndex))
-        this.#context.violate('needless-refill', `its copy of partition ${partition} was replaced without need`, name)
+        this.#context.violate(
+          'needless-refill',
+          `its replica of partition ${partition} was replaced without need`,
+          name
+        )
     })
   }
 
@@ -350,7 +354,7 @@ export class Damage {
 
   /** Retries a request until it succeeds, or a get is told that the value is lost. The history checks the rest. */
   async #insist(through: () => VirtualNode | undefined, kind: Request['kind'], key: string): Promise<void> {
-    let problem: string | undefined = `${kind} ${key} was not answered`
+    let problem: string | undefined = `${kind} ${key} got no response`
     let attempt = 0
     let isOpen = false
     await this.#settles(() => {
@@ -450,7 +454,9 @@ function openDamage(nodes: readonly VirtualNode[]): string | undefined {
 function falseTolerance(nodes: readonly VirtualNode[], keys: readonly string[]): string | undefined {
   const key = keys.find((each) => nodes.filter((node) => hasBad(node, each)).length >= 2)
   const node = nodes.find(({ driver }) => (driver?.status().failureTolerance ?? 0) > 0)
-  return key === undefined || node === undefined ? undefined : `${node.name} counts the bad copies of ${key} as whole`
+  return key === undefined || node === undefined
+    ? undefined
+    : `${node.name} counts the bad replicas of ${key} as intact`
 }
 
 const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.below(items.length)] as Item

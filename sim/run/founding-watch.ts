@@ -48,7 +48,11 @@ export class FoundingWatch {
     const round = founder && this.#records.get(founder)?.round
     const hasCounted = before?.promised?.promises.some((each) => each.proposer === founder && each.round === round)
     if (hasCounted === true && record.accepted !== before?.accepted)
-      violate('founding-agreed', `it has given up its promise for cluster ${before?.accepted}, which is founded`, node)
+      violate(
+        'founding-agreed',
+        `it has abandoned its promise for cluster ${before?.accepted}, which is bootstrapped`,
+        node
+      )
     const proposer = world.running().find((each) => each.peer === record.promised?.promises.at(-1)?.proposer)
     if (proposer !== undefined) occurred('promised', proposer.name)
   }
@@ -58,7 +62,7 @@ export class FoundingWatch {
     const { world, expected, violate, occurred } = this.#context
     const { peer } = world.node(node)
     const [first] = this.#founders.keys()
-    if (first !== undefined) violate('one-cluster', `it has founded cluster ${clusterId} after ${first}`, node)
+    if (first !== undefined) violate('one-cluster', `it has bootstrapped cluster ${clusterId} after ${first}`, node)
     this.#founders.set(clusterId, peer)
     const count =
       1 + [...this.#records].filter(([other, { accepted }]) => other !== peer && accepted === clusterId).length

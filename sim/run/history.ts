@@ -194,7 +194,7 @@ export class History {
       value
     } = this.#entries[number] as Entry
     const what = value === undefined ? '' : ` ${JSON.stringify(value)}`
-    return `#${number} ${kind} ${key}${kind === 'get' ? '' : what} through ${through} at ${calledUs / 1000} ms, answered ${answer}${kind === 'get' ? what : ''}`
+    return `#${number} ${kind} ${key}${kind === 'get' ? '' : what} through ${through} at ${calledUs / 1000} ms, returned ${answer}${kind === 'get' ? what : ''}`
   }
 
   records(): RecordedOperation[] {

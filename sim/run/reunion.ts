@@ -38,7 +38,7 @@ export async function findReunionProblem(context: ReunionContext): Promise<strin
     calmMs = problem === undefined ? calmMs + CHECK_EVERY_MS : 0
     last = problem ?? last
   }
-  return `the nodes did not all consider each other alive for ${CALM_MS / 1000} s in a row, although they had ${REUNION_MS / 1000} s without faults to settle; the last problem: ${last}`
+  return `the nodes did not all consider each other alive for ${CALM_MS / 1000} s in a row, although they had ${REUNION_MS / 1000} s without faults to settle; the last error: ${last}`
 }
 
 /** Finds a running node that does not consider another running node alive. */

@@ -148,7 +148,7 @@ export function weakness(
               .some((report) => report.id === id && (report.role === 'master' || report.role === 'slave'))
           ).length
     if (copyCount < possibleCopies)
-      return `${what} has ${copyCount} copies, but there are members for ${possibleCopies}`
+      return `${what} has ${copyCount} replicas, but there are members for ${possibleCopies}`
   }
   return undefined
 }

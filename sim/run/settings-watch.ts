@@ -68,7 +68,7 @@ export class SettingsWatch {
         setting,
         value: valueIn(founding, setting),
         before: undefined,
-        node: 'the founding',
+        node: 'the bootstrap',
         beginUs: -2,
         endUs: -1,
         isRefused: false
@@ -151,7 +151,7 @@ export class SettingsWatch {
       if (world.nowMs > untilMs)
         return unanswered() === undefined
           ? 'plans do not end'
-          : `the edit of the file of ${unanswered()?.name} was never answered in its log`
+          : `the edit of the file of ${unanswered()?.name} never got an outcome in its log`
       await world.run(CHECK_EVERY_MS)
       const newestPlan = Math.max(0, ...maps().map(({ plan }) => plan?.epoch ?? 0))
       if (

@@ -99,7 +99,7 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     await checkPlanEnds(context)
     await checkFaultTolerance(context)
     if (!(await world.until(() => clients.waitingCount === 0, 60_000)))
-      context.violate('liveness', `${clients.waitingCount} requests were never answered`)
+      context.violate('liveness', `${clients.waitingCount} requests never got a response`)
     await checkReads(context)
     const disagreement = isBrief(scenario) ? undefined : await findReunionProblem(context)
     if (disagreement !== undefined) context.violate('membership', disagreement)
@@ -345,7 +345,7 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
     problem() === undefined &&
     world.running().every(({ name, driver }) => lost.has(name) || driver?.partitions().length === goal)
   let askAtMs = 0
-  let answer = 'no answer'
+  let answer = 'no response'
   const isDone = (): boolean => {
     const through = world.running().find(({ name }) => !lost.has(name))
     if (world.nowMs >= askAtMs && problem() === undefined && !isPresent()) {
@@ -364,7 +364,7 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
   if ((lost.size === 0 || scenario.replicas > 0) && !(await settles(world, isDone, nextMs)))
     violate(
       'plan',
-      `${nextMs / 1000} s after a healed cluster was asked for ${goal} partitions (${answer}), ${problem() ?? 'it has others'}`
+      `${nextMs / 1000} s after a healed cluster was told to scale to ${goal} partitions (${answer}), ${problem() ?? 'it has others'}`
     )
 }
 

@@ -47,7 +47,7 @@ export class WithoutCopies {
       if (isOver) return
       const node = this.#world.startWithoutCopies(`${NAME}${++this.#count}`)
       node.clock.wallErrorMs = WALL_ERRORS_MS[random.below(WALL_ERRORS_MS.length)] ?? 0
-      this.totals.add('members without copies: starts')
+      this.totals.add('members without replicas: starts')
       const step = (): void => {
         if (isOver) return
         this.#checkHoldsNothing(node)

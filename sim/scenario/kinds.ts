@@ -56,7 +56,7 @@ export function textual<Value>(form: {
 
 /** An integer from `min` to `max`. */
 export function count(min: number, max: number): Kind<number> {
-  const expected = `a whole number from ${min} to ${max}`
+  const expected = `an integer from ${min} to ${max}`
   return textual({
     expected,
     parse: (text) => {
@@ -92,7 +92,7 @@ function parseDuration(text: string): Parsed<number> {
   const factor = unit in UNITS_US ? UNITS_US[unit as keyof typeof UNITS_US] : undefined
   if (factor === undefined) return { wrong: 'must have one of the units us, ms, s, min and h' }
   const value = Math.round(Number(digits) * factor * 1000) / 1000
-  if (!Number.isInteger(value)) return { wrong: 'must be whole microseconds' }
+  if (!Number.isInteger(value)) return { wrong: 'must be an integer number of microseconds' }
   return value <= DURATION_US_MAX ? { value } : { wrong: 'must be at most 1000h' }
 }
 
@@ -128,7 +128,7 @@ export function milliseconds(min: number, max: number): Kind<number> {
       const value = parsed.value / 1000
       return Number.isInteger(value) && value >= min && value <= max
         ? { value }
-        : { wrong: `must be whole milliseconds from ${min}ms to ${max}ms` }
+        : { wrong: `must be an integer number of milliseconds from ${min}ms to ${max}ms` }
     },
     write: (value) => writeDuration(value * 1000)
   })

@@ -12,10 +12,10 @@ export function reportLate({ nodes, late, joiners }: Scenario, report: (message:
   const named = nodes - joiners.length
   const max = lateMax(named)
   if (twice !== undefined) report(`late names ${twice} twice`)
-  else if (late.includes('node1')) report('node1 founds the cluster and cannot be late')
+  else if (late.includes('node1')) report('node1 bootstraps the cluster and cannot be late')
   else if (late.length > max)
     report(
-      `of ${named} nodes ${max === 0 ? 'none' : `at most ${max}`} may be late: node1 founds the cluster with a majority of the others`
+      `of ${named} nodes ${max === 0 ? 'none' : `at most ${max}`} may be late: node1 bootstraps the cluster with a majority of the others`
     )
 }
 
@@ -27,6 +27,6 @@ export function reportJoiners({ late, joiners, groups }: Scenario, report: (mess
   const twice = joiners.find((name, index) => joiners.indexOf(name) < index)
   const known = joiners.find((name) => late.includes(name) || groups?.some((group) => group.includes(name)) === true)
   if (twice !== undefined) report(`joiners names ${twice} twice`)
-  else if (joiners.includes('node1')) report('node1 founds the cluster and cannot join it')
+  else if (joiners.includes('node1')) report('node1 bootstraps the cluster and cannot join it')
   else if (known !== undefined) report(`${known} is a joiner, so it must not be listed in a replica group or in late`)
 }

@@ -41,7 +41,7 @@ export function gatherProblems(): { readonly report: Report; readonly problems: 
     problems: () => {
       const sorted = [...kept].sort((a, b) => a.line - b.line || a.column - b.column)
       const last = sorted[sorted.length - 1]
-      return more === 0 || last === undefined ? sorted : [...sorted, { ...last, message: `and ${more} more problems` }]
+      return more === 0 || last === undefined ? sorted : [...sorted, { ...last, message: `and ${more} more errors` }]
     }
   }
 }

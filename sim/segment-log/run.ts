@@ -255,7 +255,7 @@ class LogRun {
       this.#state === 'starting' ||
       (this.#state === 'running' && model.batches.length + model.clears.size + this.#readCount > 0)
     )
-      throw new Violation('progress', 'a request was never answered')
+      throw new Violation('progress', 'a request never got a response')
     this.#crash('without power')
     this.#drain()
     if (model.isDamaged) return

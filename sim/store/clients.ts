@@ -57,7 +57,7 @@ export function outcomeOf({ answer }: Call): 'answered' | 'unchanged' | 'unknown
 }
 
 export const describeCall = ({ number, request, isLocal, through, calledUs, returnedUs, answer }: Call): string =>
-  `#${number} ${isLocal ? 'local ' : ''}${show(request)} through ${through} at ${calledUs / 1000} ms, ${answer === undefined ? 'never answered' : `answered at ${returnedUs / 1000} ms with ${show(answer)}`}`
+  `#${number} ${isLocal ? 'local ' : ''}${show(request)} through ${through} at ${calledUs / 1000} ms, ${answer === undefined ? 'no response' : `completed at ${returnedUs / 1000} ms with ${show(answer)}`}`
 
 /** Error codes that indicate a bug in the store, because the workloads send only valid requests. */
 export const NEVER_DESERVED: ReadonlySet<KvErrorCode> = new Set([
@@ -216,8 +216,7 @@ export class StoreClients {
     if (store === undefined) throw new Error(`${node.name} takes no requests`)
     this.#waiting.set(call, { node, over: end })
     ask(store, (answer) => {
-      if (!this.#waiting.has(call))
-        return this.#broken(`${describeCall(call)} was answered again, with ${show(answer)}`)
+      if (!this.#waiting.has(call)) return this.#broken(`${describeCall(call)} got a second response: ${show(answer)}`)
       call.answer = answer
       call.returnedUs = events.nowUs
       if (answer.kind === 'failed') this.#lastFailed = call

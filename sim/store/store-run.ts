@@ -227,7 +227,7 @@ export class StoreRun {
     if (isHealed && this.#queueClients !== undefined) await this.#endQueues(this.#queueClients, lost)
     const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
     if (isHealed && (await this.#blockClients?.deliverOldCopies(SETTLE_MS)) === false)
-      this.#violate('liveness', this.#nowUs, `a calm cluster does not answer blocks: ${stage.clients.lastFailure}`)
+      this.#violate('liveness', this.#nowUs, `a calm cluster does not accept blocks: ${stage.clients.lastFailure}`)
     // The observer learns of commits from batches and reports, which may follow the responses.
     await world.run(1000)
     this.#model.advance()
@@ -309,7 +309,7 @@ export class StoreRun {
       this.#violate(
         'liveness',
         this.#nowUs,
-        `a calm cluster does not answer programs: ${this.#stage.clients.lastFailure}`
+        `a calm cluster does not execute programs: ${this.#stage.clients.lastFailure}`
       )
   }
 
@@ -317,7 +317,7 @@ export class StoreRun {
   #checkScrubs(): void {
     for (const { name, driver } of this.#context.world.running()) {
       const { differences = 0, readBytes = 0 } = driver?.status().integrity ?? {}
-      if (differences > 0) this.#reportAny('block', `the scrub of ${name} has found copies that differ`)
+      if (differences > 0) this.#reportAny('block', `the scrub of ${name} has found replicas that differ`)
       this.totals.add('blocks: bytes that scrubs read', readBytes)
     }
   }

@@ -498,12 +498,12 @@ export class World {
   async #ask(through: string, send: (node: VirtualNode, answer: AnswerCallback) => boolean): Promise<KvAnswer> {
     let got: KvAnswer | undefined
     const isSent = send(this.node(through), (answer) => {
-      assert(got === undefined, 'a request was answered twice')
+      assert(got === undefined, 'a request got two responses')
       got = answer
     })
     assert(isSent, `${through} is not running`)
     await this.until(() => got !== undefined, 120_000)
-    assert(got !== undefined, 'a request was never answered')
+    assert(got !== undefined, 'a request never got a response')
     return got
   }
 }

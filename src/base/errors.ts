@@ -167,21 +167,21 @@ export function describeKvError(detail: KvErrorDetail): string {
     case 'reader_too_slow':
       if (detail.of === 'messages')
         return 'the messages were not read fast enough, and those that waited are lost; subscribe again'
-      return 'the changes were not read fast enough; continue from the last position, or ask for the latest changes only'
+      return 'the changes were not read fast enough; continue from the last position, or request the latest changes only'
     case 'client_limited':
       return `${detail.who} has reached its limit of ${detail.limit} at this node; try again after ${detail.retryAfterSeconds} s`
     case 'overloaded':
       return `this node is overloaded (${detail.reason}); try again after ${detail.retryAfterSeconds} s`
     case 'no_quorum':
-      return `partition ${detail.partition} cannot answer: ${detail.reason}; nothing was changed, try again`
+      return `partition ${detail.partition} is unavailable: ${detail.reason}; nothing was changed, try again`
     case 'not_ready':
       return `this node is not ready: ${detail.reason}; nothing was changed, try again`
     case 'stopping':
-      return 'this node is stopping; nothing was changed, ask another node'
+      return 'this node is stopping; nothing was changed, try another node'
     case 'write_unknown':
       return `the write may or may not take effect: ${detail.reason}`
     case 'read_timeout':
-      return `the read was not answered in time: ${detail.reason}`
+      return `the read did not complete in time: ${detail.reason}`
     case 'disk_full':
       if (detail.memoryBytesMax !== undefined)
         return `the store is in memory, and has used up its ${Math.round(detail.memoryBytesMax / 2 ** 20)} MiB for data; nothing was changed, delete something, or open it with more memory or with a path`
@@ -191,13 +191,13 @@ export function describeKvError(detail: KvErrorDetail): string {
     case 'change_refused':
       return `the cluster was not changed: ${detail.reason}`
     case 'change_unknown':
-      return `the cluster may or may not change: ${detail.reason}; asking again does no harm`
+      return `the cluster may or may not change: ${detail.reason}; it is safe to retry`
     case 'revocation_unconfirmed':
-      return `nodes that are cut off may not know of the revocation yet: ${detail.reason}; ask again until every partition has confirmed it`
+      return `isolated nodes may not know of the revocation yet: ${detail.reason}; retry until every partition has confirmed it`
     case 'storage_failed':
-      return `this node's storage failed: ${detail.reason}; ask another node`
+      return `this node's storage failed: ${detail.reason}; try another node`
     case 'value_lost':
-      return `the value of ${detail.key} is damaged on every node that has a copy; set or delete the key, or restore it from a backup`
+      return `the value of ${detail.key} is damaged on every replica; set or delete the key, or restore it from a backup`
     case 'origin_refused':
       return detail.origin === undefined
         ? 'web pages that hide their origin (local files, sandboxed pages, Referrer-Policy: no-referrer) may not use this node; only "*" in network.origins in the node\'s configuration allows them'
@@ -207,7 +207,7 @@ export function describeKvError(detail: KvErrorDetail): string {
     case 'unauthorized':
       return detail.reason
     case 'forbidden':
-      return `the token ${detail.who} may not ${detail.what}; "gokeydb token list" shows its rights`
+      return `the token ${detail.who} may not ${detail.what}; "gokeydb token list" shows its permissions`
     case 'token_unknown':
       return 'the cluster has no token of that name; "gokeydb token list" shows them'
     case 'export_gone':

@@ -153,7 +153,7 @@ export function checkOwnPorts({ httpPort, redisPort, listen }: NodeSettings, rep
   if (redisPort === httpPort && redisPort !== 0) {
     report(
       originOf(`Redis port ${redisPort}`),
-      "is this node's HTTP port too, which already answers Redis clients; leave the Redis port out, or change it"
+      "is this node's HTTP port too, which already serves Redis clients; leave the Redis port out, or change it"
     )
   }
   const seen = new Set<string>()

@@ -107,7 +107,7 @@ export function parseConfig(text: string, file: string, overrides: readonly KeyO
   if (expect !== undefined)
     report(
       expect.at,
-      'cluster.expect is for nodes that start alike, but this file names its nodes, and the first of them founds the cluster; leave out one of the two'
+      'cluster.expect is for nodes that start alike, but this file names its nodes, and the first of them bootstraps the cluster; leave out one of the two'
     )
   const named = namedNodes(keys, report)
   const nodes = named === undefined ? [] : placeNodes(named.names, keys)

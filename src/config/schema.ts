@@ -22,7 +22,7 @@ export const TEXT_SIZE_MAX = 4096
 export const SECRET_SIZE_MAX = 1024
 
 export function wholeNumber(min: number, max: number): ValueSchema<number> {
-  const message = `must be a whole number from ${min} to ${max}`
+  const message = `must be an integer from ${min} to ${max}`
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
 
@@ -32,7 +32,7 @@ const DURATION_UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60
 /** A time with its unit (`3s`, `500ms`, `2m`), or 0 if `allowsZero`; the value is in milliseconds. */
 export function durationMs(maxMinutes: number, allowsZero = true): ValueSchema<number> {
   const range = allowsZero ? `up to ${maxMinutes}m, or 0` : `from 1ms to ${maxMinutes}m`
-  const message = `must be a whole number with its unit, such as 3s or 500ms, ${range}`
+  const message = `must be an integer with its unit, such as 3s or 500ms, ${range}`
   return v.pipe(
     v.union([v.string(), v.number()], message),
     v.rawTransform(({ dataset, addIssue, NEVER }) => {

@@ -93,7 +93,7 @@ export const SETTINGS = {
     usedIn: 'src/program/node-options.ts',
     usedAs: 'expectedCount',
     ...number(wholeNumber(1, EXPECTED_NODE_COUNT_MAX)),
-    comment: `Only for nodes without this file, as --expect or GOKEYDB_CLUSTER_EXPECT: they join the cluster that they find, or else found one once this many of them have met, 1 to ${EXPECTED_NODE_COUNT_MAX}. A file names its nodes, and the first of them founds the cluster. Default: none.`
+    comment: `Only for nodes without this file, as --expect or GOKEYDB_CLUSTER_EXPECT: they join the cluster that they find, or else bootstrap one once this many of them have met, 1 to ${EXPECTED_NODE_COUNT_MAX}. A file names its nodes, and the first of them bootstraps the cluster. Default: none.`
   },
   'cluster.name': {
     usedIn: 'src/program/node-options.ts',
@@ -102,7 +102,7 @@ export const SETTINGS = {
     ...text(nameSchema),
     default: 'gokeydb',
     comment:
-      'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are refused. It cannot be changed once the cluster is founded.'
+      'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are rejected. It cannot be changed once the cluster is bootstrapped.'
   },
   'cluster.nodes': {
     usedIn: 'src/node/cluster/founding-setup.ts',
@@ -136,7 +136,7 @@ export const SETTINGS = {
     usedAs: 'fallback',
     ...text(textSchema),
     comment:
-      'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/how-to/secret-rotation.md. Default: none.'
+      'A second secret, with which this node connects to nodes that reject the first. It lets you introduce, change or remove the secret without a stop: see docs/how-to/secret-rotation.md. Default: none.'
   },
   'cluster.fallback_without_secret': {
     usedIn: 'src/net/transport/transport.ts',
@@ -151,7 +151,7 @@ export const SETTINGS = {
     usedAs: 'preferredZone',
     ...text(nameSchema),
     comment:
-      'Keeps the masters and the coordinator in this zone, as far as it has copies. If nodes name different zones, the one that most of them name counts. Default: none, so masters are spread over all nodes.'
+      'Keeps the masters and the coordinator in this zone, as far as it has replicas. If nodes name different zones, the one that most of them name counts. Default: none, so masters are spread over all nodes.'
   },
   'storage.path': {
     usedIn: 'src/program/start-node.ts',
@@ -172,7 +172,7 @@ export const SETTINGS = {
     ...boolean,
     default: true,
     comment:
-      'With false, the node is a member without copies: it passes requests on to the cluster that it joins, stores nothing, has no peer port, and may vanish at any time. Default {default}.'
+      'With false, the node is a member without replicas: it forwards requests to the cluster that it joins, stores nothing, has no peer port, and may vanish at any time. Default {default}.'
   },
   'network.hosts': {
     usedIn: 'src/program/node-options.ts',
@@ -202,7 +202,7 @@ export const SETTINGS = {
     usedAs: 'redisPort',
     ...number(portSchema),
     comment:
-      'A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the system choose. Default: none; the HTTP port answers Redis clients in any case.'
+      'A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the system choose. Default: none; the HTTP port serves Redis clients in any case.'
   },
   'network.redis_database': {
     usedIn: 'src/program/client-ports.ts',
@@ -223,7 +223,7 @@ export const SETTINGS = {
     usedAs: 'requiresToken',
     ...boolean,
     comment:
-      "With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP proxy or a sidecar makes strangers look local (docs/reference/security.md)."
+      "With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP proxy or a sidecar makes remote clients look local (docs/reference/security.md)."
   },
   'network.access_log': {
     usedIn: 'src/server/http/middleware/middleware.ts',
@@ -278,7 +278,7 @@ export const SETTINGS = {
     usedAs: 'join',
     ...list(multiaddrSchema('join')),
     comment:
-      'Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node with this setting never founds a cluster, unless it has cluster.expect. Default: none.'
+      'Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node with this setting never bootstraps a cluster, unless it has cluster.expect. Default: none.'
   },
   'network.mdns': {
     usedIn: 'src/program/node-options.ts',
@@ -306,14 +306,14 @@ export const SETTINGS = {
     usedAs: 'zone',
     ...text(nameSchema),
     comment:
-      'The zone of this node, such as a rack or a data centre: a name like that of a node. The copies of each partition are spread over the zones. If nodes in several zones share this file, give each its own with --zone or GOKEYDB_NETWORK_ZONE. Default: none. See docs/how-to/zones.md.'
+      'The zone of this node, such as a rack or a data centre: a name like that of a node. The replicas of each partition are spread over the zones. If nodes in several zones share this file, give each its own with --zone or GOKEYDB_NETWORK_ZONE. Default: none. See docs/how-to/zones.md.'
   },
   'network.drain': {
     usedIn: 'src/cli/start/stop-signals.ts',
     usedAs: 'drainMs',
     ...text(durationMs(DRAIN_MINUTES_MAX)),
     default: DRAIN_SECONDS * 1000,
-    comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/how-to/reverse-proxy.md.`
+    comment: `How long a stopping node keeps serving while /readyz returns 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/how-to/reverse-proxy.md.`
   },
   'network.tls.cert': {
     usedIn: 'src/program/client-ports.ts',
@@ -340,7 +340,7 @@ export const SETTINGS = {
     usedAs: 'origins',
     ...list(originSchema),
     comment:
-      'Origins of web pages that may use the nodes from a browser; "*" allows every page. Browsers may also reach the nodes by the host names in this list. Pages inside an app have an origin too, such as capacitor://localhost. Default: none; browsers then get answers only if they use an IP address, localhost or a name in `hosts`.'
+      'Origins of web pages that may use the nodes from a browser; "*" allows every page. Browsers may also reach the nodes by the host names in this list. Pages inside an app have an origin too, such as capacitor://localhost. Default: none; browsers are then served only if they use an IP address, localhost or a name in `hosts`.'
   }
 }
 

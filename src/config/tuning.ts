@@ -39,7 +39,7 @@ export function readTuning(reader: MappingReader, report: Report): Tuning {
   if (tuning.probeIntervalMs <= roundMs) {
     report(
       (given.probeIntervalMs ?? given.probeTimeoutMs ?? reader).at,
-      `tuning.probe_interval_ms (${tuning.probeIntervalMs}) must be more than ${roundMs} for a tuning.probe_timeout_ms of ${tuning.probeTimeoutMs}, so that helpers can answer; raise the first or lower the second`
+      `tuning.probe_interval_ms (${tuning.probeIntervalMs}) must be more than ${roundMs} for a tuning.probe_timeout_ms of ${tuning.probeTimeoutMs}, so that indirect probes can complete; raise the first or lower the second`
     )
   }
   for (const name of ['syncIntervalMs', 'reconnectIntervalMs'] as const) {

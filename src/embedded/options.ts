@@ -255,7 +255,7 @@ function checkClock(clock: unknown, { path, copies }: Pick<OpenOptions, 'path' |
   if (copies === false)
     throw invalidArgument(
       'options.clock',
-      'is only for a store in memory, and a member without copies goes by the time of its cluster'
+      'is only for a store in memory, and a member without replicas goes by the time of its cluster'
     )
   if (path === undefined) return clock
   throw invalidArgument(

@@ -52,7 +52,7 @@ export class Shutdown {
     const nothing = (): void => {}
     this.#steps = [
       {
-        name: 'handing over masterships',
+        name: 'transferring leadership',
         begin: () => {
           node.handOver()
         },

@@ -38,7 +38,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
     yield {
       code: 'values_lost',
       severity: 'critical',
-      what: `Some values in ${lost.text} are damaged on every node that has a copy; "gokeydb scrub" lists their keys.`,
+      what: `Some values in ${lost.text} are damaged on every replica; "gokeydb scrub" lists their keys.`,
       next: `Set or delete each of those keys, or take their values from a backup. All other keys work ${GUIDE}.`
     }
   }
@@ -48,9 +48,9 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
       code: 'copies_differ',
       severity: 'critical',
       what: sentence(
-        `the copies of ${undecided.text} on ${listed(undecided.names)} differ, and no majority tells which is right`
+        `the replicas of ${undecided.text} on ${listed(undecided.names)} differ, and no majority tells which is right`
       ),
-      next: `Nothing is overwritten. Start any node that is missing, and run "gokeydb scrub". If they still differ, choose the copy to keep ${GUIDE}.`
+      next: `Nothing is overwritten. Start any node that is missing, and run "gokeydb scrub". If they still differ, choose the replica to keep ${GUIDE}.`
     }
   }
   const outvoted = where('differing', hasTrustedCopy)
@@ -59,7 +59,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
       code: 'copies_outvoted',
       severity: 'warning',
       what: `${listed(outvoted.names)} ${agreeing(outvoted.names, 'has', 'have')} other data than the majority in ${outvoted.text}.`,
-      next: `Those copies are replaced, and do not count towards the failure tolerance until then. Check the memory and the disk there ${GUIDE}.`
+      next: `Those replicas are replaced, and do not count towards the failure tolerance until then. Check the memory and the disk there ${GUIDE}.`
     }
   }
   const unmended = told.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
@@ -70,7 +70,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
       code: 'copies_damaged',
       severity: 'warning',
       what: `${listed(damaged.names)} ${agreeing(damaged.names, 'has', 'have')} damaged or missing data in ${damaged.text}.`,
-      next: `The data are fetched from other nodes. Until then, those copies do not count towards the failure tolerance, so stop no node ${GUIDE}.`
+      next: `The data are fetched from other nodes. Until then, those replicas do not count towards the failure tolerance, so stop no node ${GUIDE}.`
     }
   }
   if (unmended.length > 0) {

@@ -179,13 +179,13 @@ function allIsWell({ members, partitions, plan }: ClusterState, tolerance: numbe
     tolerance === undefined || members.length === 1
       ? ''
       : tolerance === 0
-        ? '; too few copies for a node to fail'
+        ? '; too few replicas for a node to fail'
         : `; any ${counted(tolerance, 'node')} may fail`
   const change =
     plan !== undefined && isPlanActive(plan)
       ? ` Changing to ${counted(plan.state === 'running' ? plan.to : plan.from, 'partition')}.`
       : ''
-  return `All is well: ${counted(members.length, 'node')}, ${counted(partitions.length, 'partition')}${safety}${zones.summary}.${change}`
+  return `Healthy: ${counted(members.length, 'node')}, ${counted(partitions.length, 'partition')}${safety}${zones.summary}.${change}`
 }
 
 function verdict(found: readonly Finding[], summaryIfWell: string): Health {

@@ -43,7 +43,7 @@ export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<F
   if (suspect.length > 0) {
     yield warning(
       'member_suspect',
-      `${namesOf(suspect)} ${agreeing(suspect, 'does', 'do')} not answer.`,
+      `${namesOf(suspect)} ${agreeing(suspect, 'does', 'do')} not respond.`,
       'A member that stays silent for some more seconds is declared dead.'
     )
   }
@@ -52,7 +52,7 @@ export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<F
     yield warning(
       'member_leaving',
       `${are(leaving)} leaving the cluster.`,
-      'The copies move to other nodes first. If that does not end, "gokeydb members" says what it waits for.'
+      'The replicas move to other nodes first. If that does not end, "gokeydb members" says what it waits for.'
     )
   }
 }
@@ -67,20 +67,20 @@ function replacement(gone: readonly MemberState[], state: ClusterState, votes: V
   // Without a quorum it takes `recover`, which the findings about quorums advise.
   const start =
     stuck.length > 0 || votes.spare(state.system) < 0 ? `${again}.` : `${again}, or if the disk is lost: ${leave}.`
-  if (groups.length === 0) return `No copies depend on ${them(gone)}. ${start}`
+  if (groups.length === 0) return `No replicas depend on ${them(gone)}. ${start}`
   const their = agreeing(gone, 'Its', 'Their')
   if (state.isPlacedByFile && state.partitions.some(isHeld)) {
     const ifLost = stuck.length > 0 ? '' : `, or if the disk is lost: ${leave}, and start a new node with that name`
-    return `${their} copies are not moved to other nodes, because master_slaves places them. ${again}${ifLost}.`
+    return `${their} replicas are not moved to other nodes, because master_slaves places them. ${again}${ifLost}.`
   }
   if (stuck.length > 0)
-    return `${stuck.length === groups.length ? their : `Some of ${their.toLowerCase()}`} copies cannot be replaced without a quorum. ${start}`
+    return `${stuck.length === groups.length ? their : `Some of ${their.toLowerCase()}`} replicas cannot be replaced without a quorum. ${start}`
   const working = state.members.filter((member) => isWorking(member) && !member.leaving)
   if (groups.every(({ holders }) => working.every(({ name }) => holders.includes(name))))
-    return `There is no other node to take over ${their.toLowerCase()} copies. ${start}`
+    return `There is no other node to take over ${their.toLowerCase()} replicas. ${start}`
   const leftSeconds = state.replaceAfterMs / 1000 - Math.max(...gone.map(({ goneSeconds }) => goneSeconds ?? 0))
-  if (leftSeconds <= 0) return `${their} copies are being replaced on other nodes. ${start}`
-  return `${their} copies will be replaced on other nodes in ${roughly(leftSeconds)}, unless ${agreeing(gone, 'it returns', 'they return')} first.`
+  if (leftSeconds <= 0) return `${their} replicas are being replaced on other nodes. ${start}`
+  return `${their} replicas will be replaced on other nodes in ${roughly(leftSeconds)}, unless ${agreeing(gone, 'it returns', 'they return')} first.`
 }
 
 /** Findings about members that run: their disks, connections and readiness. */
@@ -100,7 +100,7 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
     yield warning(
       'disk_full',
       `${have(full)} a full disk.`,
-      'The copies there fall behind. Free disk space, or add nodes.'
+      'The replicas there fall behind. Free disk space, or add nodes.'
     )
   const short = told.filter(({ freeSpace }) => freeSpace === 'short')
   if (short.length > 0)
@@ -121,7 +121,7 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
   if (silent.length > 0)
     yield warning(
       'member_silent',
-      `${namesOf(silent)} did not answer within a second.`,
+      `${namesOf(silent)} did not respond within a second.`,
       'The process may be frozen or overloaded. If it stays silent, it is declared dead.'
     )
   const pairs = new Set(

@@ -62,7 +62,10 @@ export class Moves {
       [...this.copying.values()].reduce((count, progress) => count + progress[field], 0)
     const together = this.copying.size > 1 ? ' in all' : ''
     return [
-      ...are([...this.copying.keys()], `copying, ${sum('done')} of ${counted(sum('total'), 'partition')}${together}`),
+      ...are(
+        [...this.copying.keys()],
+        `receiving replicas, ${sum('done')} of ${counted(sum('total'), 'partition')}${together}`
+      ),
       ...are(this.#joining, 'joining'),
       ...are(this.#leaving, 'leaving')
     ]

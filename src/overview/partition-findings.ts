@@ -8,7 +8,7 @@ import { agreeing, listed, partitionsText, sentence } from './words.js'
 
 /** With fewer voters than this, a group tolerates no failure by design. */
 const SAFE_VOTER_COUNT = 3
-const RECOVER = '"gokeydb recover" continues with the copies that are left (docs/how-to/disaster-recovery.md).'
+const RECOVER = '"gokeydb recover" continues with the replicas that are left (docs/how-to/disaster-recovery.md).'
 const RECOVER_DAMAGED =
   'If those report damaged logs or lost values, run "gokeydb recover" (docs/how-to/data-corruption.md).'
 
@@ -47,7 +47,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
       code: 'cut_off',
       severity: lost === undefined ? 'warning' : 'critical',
       what: `${status.name} reaches ${reached === 1 ? 'no other member' : `only ${reached} of ${state.members.length} members, itself included`}.`,
-      next: 'Either the others are down, or the network is cut and they work without this node. Ask another node to find out which.'
+      next: 'Either the others are down, or the network is cut and they work without this node. Query another node to find out which.'
     }
   }
   if (lost !== undefined) {
@@ -58,7 +58,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
       what: sentence(
         `${lost.subject('has', 'have')} no quorum without ${listed(missing)}, so ${agreeing(lost.partitions, 'its', 'their')} keys cannot be read or written`
       ),
-      next: `Bring ${listed(missing)} back; the cluster cannot repair this by itself. Only if the disks are lost for good: ${RECOVER}`
+      next: `Bring ${listed(missing)} back; the cluster cannot repair this by itself. Only if the disks are permanently lost: ${RECOVER}`
     }
   }
   const far = affected(state, outOfReach(facts, state, votes))
@@ -66,7 +66,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
     yield {
       code: 'out_of_reach',
       severity: 'critical',
-      what: `${status.name} cannot connect to any copy of ${far.text}, so those keys cannot be used through it.`,
+      what: `${status.name} cannot connect to any replica of ${far.text}, so those keys cannot be used through it.`,
       next: `Use another node. Check the firewalls between ${status.name} and the others, and the addresses that they announce.`
     }
   }
@@ -76,7 +76,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
       code: 'no_master',
       severity: 'critical',
       what: sentence(`${stuck.subject('has', 'have')} had no master for several seconds, although enough members run`),
-      next: `Elections go on. If this lasts, look for slow disks or blocked connections in the logs of ${listed(namesIn(stuck.partitions, ({ voters }) => voters))}. ${RECOVER_DAMAGED}`
+      next: `Elections continue. If this lasts, look for slow disks or blocked connections in the logs of ${listed(namesIn(stuck.partitions, ({ voters }) => voters))}. ${RECOVER_DAMAGED}`
     }
   }
   // While all members work, a short time without a master belongs to a split or a leadership transfer.
@@ -114,8 +114,8 @@ export function* safetyFindings(state: ClusterState, votes: Votes, moves: Moves)
     yield {
       code: 'no_coordinator',
       severity: 'warning',
-      what: `The cluster map has no quorum without ${listed(votes.missing(system))}, so no copies are replaced and no node can join or leave.`,
-      next: `Bring ${listed(votes.missing(system))} back. Only if the disks are lost for good: ${RECOVER}`
+      what: `The cluster map has no quorum without ${listed(votes.missing(system))}, so no replicas are replaced and no node can join or leave.`,
+      next: `Bring ${listed(votes.missing(system))} back. Only if the disks are permanently lost: ${RECOVER}`
     }
   }
   const exposed = affected(
@@ -139,8 +139,8 @@ export function* safetyFindings(state: ClusterState, votes: Votes, moves: Moves)
     yield {
       code: 'copies_unavailable',
       severity: 'warning',
-      what: `${listed(names)} ${agreeing(names, 'runs', 'run')}, but ${agreeing(names, 'its', 'their')} copies of ${behind.text} lack data or do not answer the master.`,
-      next: 'They catch up by themselves. Copies that stay unusable are moved to other nodes, if there are any.'
+      what: `${listed(names)} ${agreeing(names, 'runs', 'run')}, but ${agreeing(names, 'its', 'their')} replicas of ${behind.text} lack data or do not respond to the master.`,
+      next: 'They catch up by themselves. Replicas that stay unusable are moved to other nodes, if there are any.'
     }
   }
 }

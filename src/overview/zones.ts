@@ -97,14 +97,14 @@ export class Zones {
   #remedy(): string {
     const { members, partitions, isPlacedByFile } = this.#state
     if (!members.every((member) => isWorking(member) || !isVoter(this.#state, member)))
-      return 'That lasts until the missing members are back, or their copies are replaced.'
+      return 'That lasts until the missing members are back, or their replicas are replaced.'
     if (new Set(members.filter(isWorking).flatMap(({ zone }) => zone ?? [])).size < SAFE_ZONE_COUNT)
       return `Only with nodes in ${SAFE_ZONE_COUNT} zones may any zone fail ${GUIDE}.`
     if (this.#neededAsRelays.length > 0) return 'Members that cannot connect directly need relays in two zones.'
     if (isPlacedByFile) return `Change cluster.master_slaves, so that no zone has half of a group ${GUIDE}.`
     return partitions.some(({ arriving }) => arriving.length > 0)
-      ? 'Copies are being moved.'
-      : `If this lasts, there are fewer than 3 replicas, or the other zones have too few nodes that can take copies ${GUIDE}.`
+      ? 'Replicas are being moved.'
+      : `If this lasts, there are fewer than 3 replicas, or the other zones have too few nodes that can take replicas ${GUIDE}.`
   }
 }
 
@@ -118,7 +118,7 @@ function* preferenceFindings(members: readonly MemberState[], preferred: string 
     yield {
       code: 'zone_preferences_differ',
       severity: 'warning',
-      what: `The cluster prefers zone ${preferred}, but ${listed(others.map(({ name, preferredZone }) => `${name} asks for ${preferredZone}`))}.`,
+      what: `The cluster prefers zone ${preferred}, but ${listed(others.map(({ name, preferredZone }) => `${name} prefers ${preferredZone}`))}.`,
       next: 'The zone that most members name counts, and in a tie the first by name. Restart the others with the same --prefer-zone, or without one.'
     }
   }

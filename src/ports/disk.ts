@@ -134,7 +134,7 @@ export type DiskErrorCode =
  * started again.
  */
 export const START_AS_NEW_NODE =
-  'If other nodes have copies, move the data directory away and start the node again (with a new invite, if the cluster needs one): it joins as a new one, and gets its data from them'
+  'If other nodes have replicas, move the data directory away and start the node again (with a new invite, if the cluster needs one): it joins as a new one, and gets its data from them'
 
 /**
  * A failure of the disk. A missing key is not a failure. `src/node/replicas/DESIGN.md`, "Partial disk failures",

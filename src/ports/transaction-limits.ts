@@ -29,9 +29,7 @@ export function readableKey(key: Uint8Array): string {
 }
 
 export const databaseProblem = (database: number): KvErrorDetail | undefined =>
-  isWholeUpTo(database, DATABASE_MAX)
-    ? undefined
-    : bad('db', `${database} is not a whole number from 0 to ${DATABASE_MAX}`)
+  isWholeUpTo(database, DATABASE_MAX) ? undefined : bad('db', `${database} is not an integer from 0 to ${DATABASE_MAX}`)
 
 /**
  * Why a transaction is rejected, or undefined if it is within the limits. Whether its keys belong together is not
@@ -54,7 +52,7 @@ export function transactionProblem(transaction: Transaction): KvErrorDetail | un
     )
   }
   if (sequence !== undefined && (idempotencyKey === undefined || !Number.isSafeInteger(sequence) || sequence < 1))
-    return bad('sequence', 'must be a whole number from 1 to 2^53 - 1, and needs an idempotency key')
+    return bad('sequence', 'must be an integer from 1 to 2^53 - 1, and needs an idempotency key')
   let problem = databaseProblem(database)
   for (const check of checks) problem ??= keyProblem(check.key) ?? checkProblem(check)
   for (const operation of operations) problem ??= keyProblem(operation.key) ?? operationProblem(operation)
@@ -71,7 +69,7 @@ function checkProblem(check: Check): KvErrorDetail | undefined {
   if (check.kind === 'value') return valueProblem(check.value)
   if (check.kind !== 'revision') return undefined
   if (!isWholeUpTo(check.revision, Number.MAX_SAFE_INTEGER))
-    return bad('revision', `${check.revision} is not a whole number from 0 to 2^53 - 1`)
+    return bad('revision', `${check.revision} is not an integer from 0 to 2^53 - 1`)
   return typeof check.expiresAtMs === 'number' ? timeProblem('expiresAt', check.expiresAtMs) : undefined
 }
 
@@ -91,4 +89,4 @@ function operationProblem({ op, value, by, expiry }: AnyOperation): KvErrorDetai
 }
 
 const timeProblem = (field: string, ms: number): KvErrorDetail | undefined =>
-  isWholeUpTo(ms, TIME_MS_MAX) ? undefined : bad(field, `${ms} ms is not a whole number from 0 to ${TIME_MS_MAX}`)
+  isWholeUpTo(ms, TIME_MS_MAX) ? undefined : bad(field, `${ms} ms is not an integer from 0 to ${TIME_MS_MAX}`)

@@ -12,7 +12,7 @@ export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 
  * away by waiting.
  */
 export const WRONG_SECRET =
-  "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/how-to/secret-rotation.md"
+  "the other side rejected the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/how-to/secret-rotation.md"
 
 /** The reason of a `dial-failed` if a node with the same secret has responded, but not the expected one. */
 export const OTHER_NODE_ANSWERS = 'another node answers at this address'

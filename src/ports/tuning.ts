@@ -51,7 +51,7 @@ export const TUNING = {
     max: 20,
     default: 0,
     comment:
-      "Percent by which one node's clock may run slower than another's, {min} to {max}, default {default}, which means that the drift is unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after it starts."
+      "Percent by which one node's clock may run slower than another's, {min} to {max}, default {default}, which means that the drift is unknown. If it is set, a master serves reads without contacting its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after it starts."
   },
   probeIntervalMs: {
     usedIn: 'src/core/membership/detector.ts',
@@ -67,7 +67,7 @@ export const TUNING = {
     max: 5000,
     default: 500,
     comment:
-      "Milliseconds to wait for a probe's answer before other nodes are asked to probe too, {min} to {max}, default {default}. Raising it tolerates slow networks; lowering it finds dead nodes sooner."
+      "Milliseconds to wait for a probe's ack before probing indirectly through other nodes, {min} to {max}, default {default}. Raising it tolerates slow networks; lowering it finds dead nodes sooner."
   },
   syncIntervalMs: {
     usedIn: 'src/core/membership/view-exchange.ts',
@@ -75,7 +75,7 @@ export const TUNING = {
     max: 3_600_000,
     default: 30_000,
     comment:
-      'Milliseconds between two exchanges of the whole member list with another node, {min} to {max}, default {default}, at least probe_interval_ms. Raising it saves traffic; lowering it corrects missed updates sooner.'
+      'Milliseconds between two exchanges of the full member list with another node, {min} to {max}, default {default}, at least probe_interval_ms. Raising it saves traffic; lowering it corrects missed updates sooner.'
   },
   reconnectIntervalMs: {
     usedIn: 'src/core/membership/view-exchange.ts',
@@ -99,7 +99,7 @@ export const TUNING = {
     max: 2_592_000_000,
     default: 300_000,
     comment:
-      'Milliseconds that a member must be unreachable before its replicas are placed on other nodes, {min} to {max}, default {default} (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores the copies sooner.'
+      'Milliseconds that a member must be unreachable before its replicas are placed on other nodes, {min} to {max}, default {default} (five minutes). Raising it avoids moving data when a machine only restarts; lowering it restores the replicas sooner.'
   },
   timeoutMsDefault: {
     usedIn: 'src/server/http/request/fields.ts',
@@ -115,7 +115,7 @@ export const TUNING = {
     max: 65_536,
     default: 10_000,
     comment:
-      'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
+      'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are rejected with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
   },
   logRetainBytes: {
     usedIn: 'src/node/replicas/log-budget.ts',
@@ -123,7 +123,7 @@ export const TUNING = {
     max: 1024 ** 3,
     default: 64 * 1024 * 1024,
     comment:
-      'Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, {min} to {max}, default {default} (64 MiB). A slave that has missed more gets a copy of the whole partition. Raising it avoids such copies; lowering it saves space, and shortens a start while a slave is behind.'
+      'Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, {min} to {max}, default {default} (64 MiB). A slave that has missed more gets a snapshot of the whole partition. Raising it avoids such snapshot transfers; lowering it saves space, and shortens a start while a slave is behind.'
   },
   historyBytes: {
     usedIn: 'src/node/watches/history.ts',

@@ -96,7 +96,7 @@ export async function refuseCopies(directory: string, log: Logger): Promise<void
     const { node, map } = await readBoot(disk, directory)
     if (node === undefined || map === undefined || memberByPeer(map, node.peer) === undefined) return
     throw new Error(
-      `${directory} holds the copies of member ${node.name}, so this node cannot be one without copies: start it as before, and run "gokeydb leave" first; or give it another directory`
+      `${directory} holds the replicas of member ${node.name}, so this node cannot be one without replicas: start it as before, and run "gokeydb leave" first; or give it another directory`
     )
   } finally {
     await disk.close()

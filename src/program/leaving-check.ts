@@ -28,7 +28,7 @@ export function leavingCheck({ api, peer }: LeavingNode): (checked: (problem: st
       // The node has left, and reports that once the new map is on its disk.
       if (member === undefined) checked(undefined)
       else if (answer.kind === 'failed') checked('too few other nodes can be reached to take over its data')
-      else checked(wasLeaving && !member.leaving ? 'it was asked to stay' : undefined)
+      else checked(wasLeaving && !member.leaving ? 'it was told to stay' : undefined)
       wasLeaving ||= member?.leaving === true
     })
   }

@@ -237,13 +237,13 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
     rule: 'layer'
   },
   {
-    name: 'a door passed by',
+    name: 'a bypassed entry file',
     path: 'src/node/index.ts',
     source: "import { z } from '../core/kv/state.js'",
     rule: 'door'
   },
   {
-    name: "a protocol's door passed by",
+    name: 'a bypassed entry file of a protocol',
     path: 'src/core/kv/state.ts',
     source: "import { code } from '../../../protocols/kv/codec.js'",
     rule: 'door'

@@ -113,7 +113,7 @@ function checkSpecifier(
   if (to === undefined || !rules.modules.includes(to)) {
     report(line, 'layer', `${from ?? path} may not import from ${to ?? target} (${text})`)
   } else if (!isDoor(target)) {
-    report(line, 'door', `"${text}" goes past the door of ${to}; import from its index.js`)
+    report(line, 'door', `"${text}" bypasses the entry file of ${to}; import from its index.js`)
   }
 }
 

@@ -15,7 +15,7 @@ const members = (...healths: string[]): AdvisedMember[] =>
 const advice = (all: readonly AdvisedMember[], status: AdvisedStatus): readonly string[] =>
   adviceOf(all, { name: 'a', partitions: { count: 4, masterless: 0 }, ...status }, '10.0.0.1:8080')
 const NOT_YET =
-  'no node may be lost now; one may once each partition has 3 copies that have caught up: if a node has just started, ask again in a moment'
+  'no node may be lost now; one may once each partition has 3 replicas that have caught up: if a node has just started, try again in a moment'
 
 suite('advice below the table of members', ({ test }) => {
   test('names who holds the cluster version back, and a clock that is far off', () => {
@@ -25,7 +25,7 @@ suite('advice below the table of members', ({ test }) => {
       time: { warning: 'the clock of this node is 9.0 s behind' }
     }
     expect.equal(advice(members('alive', 'alive', 'alive'), status), [
-      'the cluster version is 1, so the cluster refuses the operations of newer releases: c runs an older version',
+      'the cluster version is 1, so the cluster rejects the operations of newer releases: c runs an older version',
       'the clock of a is 9.0 s behind'
     ])
     expect.equal(
@@ -46,7 +46,7 @@ suite('advice below the table of members', ({ test }) => {
       /^any 2 nodes may/
     )
     expect.equal(advice(members('alive', 'alive'), { failureTolerance: 0 }), [
-      'no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies'
+      'no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 replicas'
     ])
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0 }), [NOT_YET])
   })
@@ -63,8 +63,8 @@ suite('advice below the table of members', ({ test }) => {
 
   test('names each missing member, and the command to use if that member is lost permanently', () => {
     expect.equal(advice(members('alive', 'unknown', 'dead', 'awaited'), { failureTolerance: 0 }), [
-      'b cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
-      'c cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=c',
+      'b cannot be reached: start it, or if it is permanently lost: gokeydb leave 10.0.0.1:8080 -node=b',
+      'c cannot be reached: start it, or if it is permanently lost: gokeydb leave 10.0.0.1:8080 -node=c',
       `d has not joined yet: start it; ${OTHER_NAME_ADVICE}`,
       'no other node may be lost now'
     ])
@@ -75,8 +75,8 @@ suite('advice below the table of members', ({ test }) => {
     expect.equal(
       advice([a, b, { ...c, replicas: 0 }, { name: 'b', health: 'alive', peer: 'new', memberId: null }], {}),
       [
-        'a new node waits to replace b, which cannot be reached; if the old one is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
-        'c has not joined, and no copies are assigned to it: start it, or if it is no longer needed: gokeydb leave 10.0.0.1:8080 -node=c'
+        'a new node waits to replace b, which cannot be reached; if the old one is permanently lost: gokeydb leave 10.0.0.1:8080 -node=b',
+        'c has not joined, and no replicas are assigned to it: start it, or if it is no longer needed: gokeydb leave 10.0.0.1:8080 -node=c'
       ]
     )
   })
@@ -103,14 +103,14 @@ suite('advice below the table of members', ({ test }) => {
         partitions: { count: 4, masterless: 4 }
       }).at(-1) ?? '',
       /^if no disk can be read any more, the data is lost/,
-      'a node that was never admitted has no copies'
+      'a node that was never admitted has no replicas'
     )
     const leaver = { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }
     expect.match(
       advice([...members('alive', 'dead', 'awaited'), leaver], { partitions: { count: 4, masterless: 3 } }).at(-1) ??
         '',
       /--lost b,e$/,
-      'a leaving member may have the only copy, and one that never joined has none'
+      'a leaving member may have the only replica, and one that never joined has none'
     )
   })
 

@@ -20,9 +20,9 @@ const CASES: ReadonlyArray<readonly [string, Answer, number, RegExp]> = [
     /^CRITICAL: a\/b \\x1b\[2J\n$/
   ],
   ['a node that is starting', refusal(503), 2, /^CRITICAL: /],
-  ['a refused token', refusal(401), 3, /^UNKNOWN: /],
-  ['another kind of server', [200, '<html>'], 3, /^UNKNOWN: .*not answer like a GoKeyDB node/],
-  ['a closed connection', undefined, 3, /^UNKNOWN: no node answers/]
+  ['a rejected token', refusal(401), 3, /^UNKNOWN: /],
+  ['another kind of server', [200, '<html>'], 3, /^UNKNOWN: .*not respond like a GoKeyDB node/],
+  ['a closed connection', undefined, 3, /^UNKNOWN: no node responds/]
 ]
 
 suite('gokeydb check', ({ test }) => {

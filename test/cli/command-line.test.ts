@@ -74,12 +74,12 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'members a:1 b:2', problems: ['b:2: "members" takes one address'] },
   {
     line: 'members --port 8081',
-    problems: ['--port: belongs to "start", "join" and "local", not to "members"; name the node to ask with --url']
+    problems: ['--port: belongs to "start", "join" and "local", not to "members"; name the node to contact with --url']
   },
   {
     line: 'recover a:1 --lost ,',
     problems: [
-      '--lost: must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'
+      '--lost: must name the nodes that are permanently lost, disks and all: gokeydb recover HOST:PORT --lost NAMES'
     ]
   },
   {
@@ -108,7 +108,7 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'scale cancel --dry-run', problems: ['--dry-run: needs a number of partitions: gokeydb scale 8 --dry-run'] },
   {
     line: 'scale 8 --port 8081',
-    problems: ['--port: belongs to "start", "join" and "local", not to "scale"; name the node to ask with --url']
+    problems: ['--port: belongs to "start", "join" and "local", not to "scale"; name the node to contact with --url']
   },
   { line: 'scael 8', problems: [`scael: ${UNKNOWN}; did you mean "scale"?`] },
   {
@@ -119,7 +119,7 @@ const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
   { line: 'leave 8081 8082', problems: ['8082: "leave" takes one address'] },
   {
     line: 'leave --port 8081',
-    problems: ['--port: belongs to "start", "join" and "local", not to "leave"; name the node to ask with --url']
+    problems: ['--port: belongs to "start", "join" and "local", not to "leave"; name the node to contact with --url']
   },
   { line: 'completion', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
   { line: 'completion csh', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },

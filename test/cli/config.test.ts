@@ -43,7 +43,7 @@ suite('gokeydb config', ({ test }) => {
     const settings = [{ setting: 'partitions', value: 'nodes: 8', origin: null, file: null }]
     expect.match(
       renderConfig({ node: 'b', confirmed: false, changing: false, settings, requests: [] }, 'b:1'),
-      /nodes: 8 +unknown +unknown\n\nthe coordinator did not answer.*"gokeydb members b:1"/
+      /nodes: 8 +unknown +unknown\n\nthe coordinator did not respond.*"gokeydb members b:1"/
     )
   })
 })

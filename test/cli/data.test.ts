@@ -40,10 +40,10 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
   ['set k v --ttl -5', '--ttl: must be a time such as 30 (seconds), 500ms, 1.5m, 2h or 7d, not "-5"'],
   [
     'get k 10.0.0.1:8080',
-    '10.0.0.1:8080: is one argument too many; name the node to ask with --url; usage: gokeydb get KEY'
+    '10.0.0.1:8080: is one argument too many; name the node to contact with --url; usage: gokeydb get KEY'
   ],
   ['get k --timeout 11m', '--timeout: must be at most 300 s, not "11m"'],
-  ['get k --db 65536', '--db: must be a whole number from 0 to 65535, not "65536"'],
+  ['get k --db 65536', '--db: must be an integer from 0 to 65535, not "65536"'],
   ['get k --url ftp://x', '--url: "ftp://x" is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'],
   ['set k v --if-absent --if-revision 1', '--if-absent: can never hold together with --if-revision'],
   [
@@ -53,12 +53,12 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
   ['del --prefix=', '--prefix: needs a value: --prefix=PREFIX'],
   ['del k --prefix p', '--prefix: "del" takes one key or one prefix'],
   ['del --prefix p --if-value v', '--if-value: does not work with --prefix, whose keys are not deleted in one step'],
-  ['incr k 1.5', '1.5: is not a whole number of 64 bits'],
-  ['incr k 9223372036854775808', 'argument 3: is not a whole number of 64 bits'],
+  ['incr k 1.5', '1.5: is not a 64-bit integer'],
+  ['incr k 9223372036854775808', 'argument 3: is not a 64-bit integer'],
   ['DECR k', 'DECR: unknown command; use "gokeydb incr KEY -1"'],
   [
     'get k --port 8081',
-    '--port: belongs to "start", "join" and "local", not to "get"; name the node to ask with --url'
+    '--port: belongs to "start", "join" and "local", not to "get"; name the node to contact with --url'
   ],
   ['scan a --prefix b', '--prefix: "scan" takes one prefix'],
   ['scan --from z --to a --reverse', '--to: "a" is below --from "z"; --from is the lower end, also with --reverse'],
@@ -259,7 +259,7 @@ suite('the exit code of a data command', ({ test }) => {
     expect.equal(await runInProcess(['set', 'k', 'v', '--url', UNREACHABLE_URL]), {
       code: 1,
       out: '',
-      err: `no answer from ${UNREACHABLE_URL} (ECONNREFUSED); give the HTTP address of a running node with --url or GOKEYDB_URL\n`
+      err: `no response from ${UNREACHABLE_URL} (ECONNREFUSED); give the HTTP address of a running node with --url or GOKEYDB_URL\n`
     })
   })
 

@@ -52,7 +52,7 @@ async function problemsOf(
   )
   expect.ok(
     problems.every(({ next }) => next !== ''),
-    'each problem says what to do'
+    'each finding says what to do'
   )
   return problems.map(({ severity, code }) => `${severity} ${code}`).join(', ')
 }
@@ -93,7 +93,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   test('without flags, examines the node that runs at the port, but reports another program there', async () => {
     const answers: Readonly<Record<string, unknown>> = {
       'GET /status': { name: 'a', peer: 'p', version: real.version, multiaddrs: [] },
-      'GET /v1/health': { status: 'ok', summary: 'All is well.', findings: [] },
+      'GET /v1/health': { status: 'ok', summary: 'Healthy.', findings: [] },
       'GET /v1/members?verbose': { members: [] }
     }
     for (const isNode of [true, false])

@@ -172,7 +172,7 @@ suite('gokeydb leave', ({ test }) => {
     const name = { name: 'b c', peer: '', memberId: 5, replicas: 3, leaving: false }
     for (const [health, last] of [
       ['alive', /^b c is lost, and a new node with its name is waiting/],
-      ['dead', /^to give its copies to a node with another name/]
+      ['dead', /^to give its replicas to a node with another name/]
     ] as const) {
       await answeringInTurn(
         [stays, leaving, members(name, { name: 'b c', peer: 'P3', memberId: null, health })],
@@ -221,11 +221,11 @@ suite('gokeydb leave', ({ test }) => {
 
   test('if the queried node does not respond, the suggested command names the member, so that no other node leaves in its place', async () => {
     await answeringInTurn([undefined], async (url) => {
-      expect.match((await said(url)).pop() ?? '', /^failed: no node answers .*: gokeydb leave HOST:PORT -node=NAME$/)
-      expect.match((await said(url, 'c')).pop() ?? '', /^failed: no node answers .*: gokeydb leave HOST:PORT -node=c$/)
+      expect.match((await said(url)).pop() ?? '', /^failed: no node responds .*: gokeydb leave HOST:PORT -node=NAME$/)
+      expect.match((await said(url, 'c')).pop() ?? '', /^failed: no node responds .*: gokeydb leave HOST:PORT -node=c$/)
     })
     await answeringInTurn([members(), [200, { member: 'other', leaving: true }], undefined], async (url) => {
-      expect.match((await said(url)).pop() ?? '', /^failed: no node answers .*: gokeydb leave HOST:PORT -node=other$/)
+      expect.match((await said(url)).pop() ?? '', /^failed: no node responds .*: gokeydb leave HOST:PORT -node=other$/)
     })
   })
 
@@ -266,11 +266,11 @@ suite('gokeydb leave', ({ test }) => {
       [200, {}]
     ] as const) {
       await answeringInTurn([stays, leaving, held(3), answer], async (url) => {
-        expect.match((await said(url)).pop() ?? '', /^failed: .*does not answer like a GoKeyDB node/)
+        expect.match((await said(url)).pop() ?? '', /^failed: .*does not respond like a GoKeyDB node/)
       })
     }
     await answeringInTurn([[200, '<html>']], async (url) => {
-      expect.match((await said(url))[0] ?? '', /^failed: .*does not answer like a GoKeyDB node \(HTTP 200\)/)
+      expect.match((await said(url))[0] ?? '', /^failed: .*does not respond like a GoKeyDB node \(HTTP 200\)/)
     })
     let gone = ''
     await answeringInTurn([leaving], async (url) => {
@@ -278,7 +278,7 @@ suite('gokeydb leave', ({ test }) => {
     })
     expect.match(
       (await said(gone))[0] ?? '',
-      /^failed: no node answers at http:.*ECONNREFUSED.*gokeydb leave HOST:PORT/
+      /^failed: no node responds at http:.*ECONNREFUSED.*gokeydb leave HOST:PORT/
     )
   })
 

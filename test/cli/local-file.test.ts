@@ -54,6 +54,6 @@ suite('local without a file', ({ test }) => {
 
   test('rejects a bad number of nodes', () => {
     for (const count of ['0', '-1', '2.5', 'three', String(NODES_MAX + 1)])
-      expect.match(shown(start(new Map(), `--nodes=${count}`)), /^--nodes: must be a whole number from 1 to \d+, found/)
+      expect.match(shown(start(new Map(), `--nodes=${count}`)), /^--nodes: must be an integer from 1 to \d+, found/)
   })
 })

@@ -114,8 +114,8 @@ suite('gokeydb members', ({ test }) => {
       { ...other, name: 'd', ...UNTOLD, answer: 'not_asked' }
     ]
     const advice = [
-      'b did not answer in time: it may be busy or lost',
-      'the node skipped 1 of the members to save connections and time: run this command again to ask more of them',
+      'b did not respond in time: it may be busy or lost',
+      'the node skipped 1 of the members to save connections and time: run this command again to query more of them',
       'the disk of c is nearly full: free some space, or delete keys'
     ]
     await answering(
@@ -145,7 +145,7 @@ suite('gokeydb members', ({ test }) => {
 
   test('fails if there is no response, or if the response is not from a GoKeyDB node', async () => {
     await answered(200, '<html>', async (url) => {
-      expect.match(await problemOf(membersText(url)), /does not answer like a GoKeyDB node \(HTTP 200\)/)
+      expect.match(await problemOf(membersText(url)), /does not respond like a GoKeyDB node \(HTTP 200\)/)
     })
     await answered(404, '{}', async (url) => {
       expect.match(await problemOf(membersText(url)), /HTTP 404/)
@@ -156,7 +156,7 @@ suite('gokeydb members', ({ test }) => {
     })
     expect.match(
       await problemOf(membersText(gone)),
-      /no node answers at http:.*ECONNREFUSED.*gokeydb members HOST:PORT/
+      /no node responds at http:.*ECONNREFUSED.*gokeydb members HOST:PORT/
     )
   })
 })

@@ -31,7 +31,7 @@ suite('gokeydb partitions', ({ test }) => {
       '',
       '1 of 4 partitions: the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost',
       '1 of 4 partitions: none of the replicas is the master now; an election takes a few seconds',
-      '1 of 4 partitions: the master is unknown, because some replicas did not answer; "gokeydb members host:1" shows why',
+      '1 of 4 partitions: the master is unknown, because some replicas did not respond; "gokeydb members host:1" shows why',
       ''
     ])
   })
@@ -53,7 +53,7 @@ suite('gokeydb partitions', ({ test }) => {
     answering(
       () => [200, '<html>'],
       async (url) => {
-        expect.match(await partitionsText(url, { json: true }).catch(String), /does not answer like a GoKeyDB node/)
+        expect.match(await partitionsText(url, { json: true }).catch(String), /does not respond like a GoKeyDB node/)
       }
     ))
 })

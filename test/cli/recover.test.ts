@@ -50,9 +50,9 @@ suite('gokeydb recover', ({ test }) => {
     const { lines, asked } = await run(undefined, [3, 1, 0])
     expect.equal(lines, [
       'b, c are declared lost: the cluster continues without them',
-      '2 partitions had lost most copies, and continue with the newest one that is left',
+      '2 partitions had lost most replicas, and continue with the newest one that is left',
       'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node',
-      '1 partition had no copy left, and is empty now',
+      '1 partition had no replica left, and is empty now',
       'every partition takes writes again'
     ])
     expect.equal(asked, [

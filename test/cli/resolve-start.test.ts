@@ -351,7 +351,7 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
   {
     line: '-config=gone.yaml -node=node1 --port=x',
     problems: [
-      '--port: must be a whole number from 0 to 65535, found "x"',
+      '--port: must be an integer from 0 to 65535, found "x"',
       "gone.yaml: cannot read the configuration file: ENOENT: no such file or directory, open 'gone.yaml'"
     ]
   },
@@ -384,7 +384,7 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
     line: '--port=65536 --bind=localhost',
     problems: [
       '--bind: must be an IP address of this machine, or 0.0.0.0 for all of them, found "localhost"',
-      '--port: must be a whole number from 0 to 65535, found 65536'
+      '--port: must be an integer from 0 to 65535, found 65536'
     ]
   },
   {
@@ -402,12 +402,12 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
   },
   {
     line: '-config=c.yaml -node=node1 --redis-port=x',
-    problems: ['--redis-port: must be a whole number from 0 to 65535, found "x"']
+    problems: ['--redis-port: must be an integer from 0 to 65535, found "x"']
   },
   {
     line: '-config=c.yaml -node=node2 --redis-port=8081',
     problems: [
-      "Redis port 8081: is this node's HTTP port too, which already answers Redis clients; leave the Redis port out, or change it"
+      "Redis port 8081: is this node's HTTP port too, which already serves Redis clients; leave the Redis port out, or change it"
     ]
   },
   {
@@ -416,12 +416,9 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
   },
   {
     line: '--redis-timeout=0s',
-    problems: ['--redis-timeout: must be a whole number with its unit, such as 3s or 500ms, from 1ms to 1m, found "0s"']
+    problems: ['--redis-timeout: must be an integer with its unit, such as 3s or 500ms, from 1ms to 1m, found "0s"']
   },
-  {
-    line: '--redis-database=65536',
-    problems: ['--redis-database: must be a whole number from 0 to 65535, found 65536']
-  },
+  { line: '--redis-database=65536', problems: ['--redis-database: must be an integer from 0 to 65535, found 65536'] },
   {
     line: '--port=9080',
     problems: ["/ip4/127.0.0.1/tcp/9080: this node's HTTP port is 9080 too; change one of the two ports"]
@@ -434,8 +431,8 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
     line: '',
     env: { GOKEYDB_NETWORK_PORT: '-1', GOKEYDB_TUNING_REQUESTS_MAX: 'many' },
     problems: [
-      'GOKEYDB_NETWORK_PORT: must be a whole number from 0 to 65535, found -1',
-      'GOKEYDB_TUNING_REQUESTS_MAX: must be a whole number from 1 to 65536, found "many"'
+      'GOKEYDB_NETWORK_PORT: must be an integer from 0 to 65535, found -1',
+      'GOKEYDB_TUNING_REQUESTS_MAX: must be an integer from 1 to 65536, found "many"'
     ]
   },
   { line: '--secret-file=nowhere', problems: [`--secret-file: ${NO_SECRET_FILE}`] }

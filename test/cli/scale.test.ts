@@ -106,7 +106,7 @@ class Told {
   }
 }
 
-const SUMMARY = '4 partitions become 8: 2 splits, 1 move, 3.0 MiB to copy'
+const SUMMARY = '4 partitions become 8: 2 splits, 1 move, 3.0 MiB to transfer'
 const PROGRESS = '50 %, moving, 2 of 3 steps, 1.0 MiB of 3.0 MiB'
 const END = 'there are 8 partitions: the plan from 4 to 8 is done'
 
@@ -122,13 +122,13 @@ suite('a plan as text', ({ test }) => {
     ])
     expect.is(
       summaryOf({ ...PROPOSED, partitions: { from: 1, to: 2, now: 1 }, left: [], bytes: { done: 0, total: 0 } }),
-      '1 partition becomes 2: 0 B to copy'
+      '1 partition becomes 2: 0 B to transfer'
     )
   })
 
   test('says what it is waiting for, and for how long', () => {
-    const waiting: Plan = { ...RUNNING, waitingFor: 'n3 does not answer' }
-    const wait = 'waiting: n3 does not answer; cancelled in 9m0s unless it can continue'
+    const waiting: Plan = { ...RUNNING, waitingFor: 'n3 does not respond' }
+    const wait = 'waiting: n3 does not respond; cancelled in 9m0s unless it can continue'
     expect.is(headlineOf(waiting), `scaling from 4 to 8 partitions: ${PROGRESS}; ${wait}`)
     expect.is(progressBar(waiting), `${'█'.repeat(12)}${'░'.repeat(12)} 50 %, ${wait}`)
   })
@@ -148,7 +148,7 @@ suite('a plan as text', ({ test }) => {
 
   test('lists every step', () => {
     expect.equal(stepsTable(PROPOSED).split('\n'), [
-      'STEP   PARTITION  HELD BY  THEN BY  TO COPY',
+      'STEP   PARTITION  HELD BY  THEN BY  TO TRANSFER',
       'split  0          n1, n2   n1, n2   -',
       'split  1          n2, n1   n2, n1   -',
       'move   3          n2, n1   n3, n1   3.0 MiB',
@@ -235,7 +235,7 @@ suite('gokeydb scale', ({ test }) => {
     const { lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, RUNNING, DONE], () =>
       ++tries === 1 ? undefined : [409, { error: { message: 'a plan runs' } }]
     )
-    expect.match(lines[1] ?? '', /^http:\S+ no longer answers; retrying$/)
+    expect.match(lines[1] ?? '', /^http:\S+ no longer responds; retrying$/)
     expect.equal(lines.slice(2), [PROGRESS, END])
   })
 
@@ -264,7 +264,7 @@ suite('gokeydb scale', ({ test }) => {
         )
       }
     )
-    expect.match(told.lines[2] ?? '', /no longer answers; retrying, also at the other nodes$/)
+    expect.match(told.lines[2] ?? '', /no longer responds; retrying, also at the other nodes$/)
     expect.equal([told.lines.length, told.lines[3]], [4, END])
   })
 
@@ -303,7 +303,7 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal(told.lines, [
       'this plan is already running',
       'no quorum; retrying',
-      'failed: given up after 60 s: no quorum'
+      'failed: timed out after 60 s: no quorum'
     ])
     let gone = ''
     await answering(
@@ -314,7 +314,7 @@ suite('gokeydb scale', ({ test }) => {
     )
     const unanswered = new Told()
     await unanswered.ask(gone, { kind: 'show' })
-    expect.match(unanswered.lines.join(), /^failed: no node answers at http:.*ECONNREFUSED.*gokeydb scale HOST:PORT$/)
+    expect.match(unanswered.lines.join(), /^failed: no node responds at http:.*ECONNREFUSED.*gokeydb scale HOST:PORT$/)
   })
 
   test('if no node responds, suggests a command that does the same at another address', async () => {
@@ -340,8 +340,8 @@ suite('gokeydb scale', ({ test }) => {
 
   test('a plan that keeps the number of partitions is not called scaling', () => {
     const partitions = { from: 8, to: 8, now: 8 }
-    expect.is(headlineOf({ ...DONE, partitions }), 'there are 8 partitions: the plan to move copies is done')
-    expect.is(headlineOf({ ...RUNNING, partitions }), `moving copies: ${PROGRESS}`)
+    expect.is(headlineOf({ ...DONE, partitions }), 'there are 8 partitions: the plan to move replicas is done')
+    expect.is(headlineOf({ ...RUNNING, partitions }), `moving replicas: ${PROGRESS}`)
   })
 
   test('cancels a plan, and fails if there is none or it is already done', async () => {
@@ -369,7 +369,7 @@ suite('gokeydb scale', ({ test }) => {
       (request) => (request === 'GET /v1/members' ? [200, { members: [] }] : [200, {}]),
       (url) => told.ask(url, { kind: 'show' })
     )
-    expect.equal(told.lines, ['failed: the answer is not from a GoKeyDB node (HTTP 200); check the address'])
+    expect.equal(told.lines, ['failed: the response is not from a GoKeyDB node (HTTP 200); check the address'])
   })
 })
 

@@ -36,7 +36,7 @@ suite('gokeydb scrub', ({ test }) => {
     const finding = { kind: 'damaged', state: 'repaired', reason: 'a bad checksum', db: 0, key: 'k' } as const
     expect.equal(resultLines(await scrubbed({}, { findings: [finding] })), [
       'repaired on b: database 0, key k (a bad checksum)',
-      'Scrubbed 2 members, 0 B in 0.0 s: 1 repaired. All copies are whole.'
+      'Scrubbed 2 members, 0 B in 0.0 s: 1 repaired. All replicas are intact.'
     ])
   })
 
@@ -50,7 +50,7 @@ suite('gokeydb scrub', ({ test }) => {
   test('says how to learn the key of a collection that has lost a record', async () => {
     const findings = [{ kind: 'damaged', state: 'lost', reason: '', db: 3, bucket: 7 }] as const
     const lines = resultLines(await scrubbed({ findings, damagedCount: 1 }))
-    expect.is(lines[0], 'lost: database 3, a piece of a collection in bucket 7')
+    expect.is(lines[0], 'lost: database 3, a chunk of a collection in bucket 7')
     expect.match(lines.join('\n'), 'gokeydb export --skip-lost')
   })
 
@@ -59,9 +59,9 @@ suite('gokeydb scrub', ({ test }) => {
     expect.is(result.outcome, 'incomplete')
     expect.equal(resultLines(result).slice(0, -1), [
       'not scrubbed: b is down',
-      'not scrubbed: c does not answer',
-      'not scrubbed: d waits for a new copy of 2 buckets',
-      'not scrubbed: e was read, but too few other copies answered to compare 1 bucket'
+      'not scrubbed: c does not respond',
+      'not scrubbed: d waits for a new replica of 2 buckets',
+      'not scrubbed: e was read, but too few other replicas responded to compare 1 bucket'
     ])
   })
 

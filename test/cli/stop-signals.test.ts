@@ -226,7 +226,7 @@ suite('the check whether a node can still leave', ({ test }) => {
 
   test('fails if the node was told to stay, or if the coordinator does not respond', () => {
     expect.equal([{ leaving: false }, { leaving: true }].map(checkAs), [undefined, undefined])
-    expect.is(checkAs({ leaving: false }), 'it was asked to stay')
+    expect.is(checkAs({ leaving: false }), 'it was told to stay')
     node.mode = { kind: 'fails', detail: { code: 'not_ready', reason: 'no coordinator' } }
     expect.is(checkAs({ leaving: true }), 'too few other nodes can be reached to take over its data')
   })

@@ -245,7 +245,7 @@ suite('a value from outside the file', ({ test }) => {
         problem.startsWith('ENV must be a power of two from 1 to 1024 (the nearest are 4 and 8), found 6')
       )
     )
-    expect.ok(problems.some((problem) => problem.startsWith('ENV must be a whole number from 0 to 65535, found "x"')))
+    expect.ok(problems.some((problem) => problem.startsWith('ENV must be an integer from 0 to 65535, found "x"')))
     expect.ok(problems.some((problem) => problem.startsWith('ENV must be HOST:PORT')))
   })
 

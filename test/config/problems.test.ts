@@ -178,7 +178,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'too many replicas',
     from: 'cluster:',
     to: 'cluster:\n  replicas: 8',
-    problems: ['2:13 cluster.replicas must be a whole number from 1 to 7, found 8']
+    problems: ['2:13 cluster.replicas must be an integer from 1 to 7, found 8']
   },
   {
     name: 'two secrets',
@@ -234,13 +234,13 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a port that is text',
     from: 'port: 8080',
     to: 'port: http',
-    problems: ['12:9 network.port must be a whole number from 0 to 65535, found "http"']
+    problems: ['12:9 network.port must be an integer from 0 to 65535, found "http"']
   },
   {
     name: 'a port with a fraction',
     from: 'port: 8080',
     to: 'port: 80.5',
-    problems: ['12:9 network.port must be a whole number from 0 to 65535, found 80.5']
+    problems: ['12:9 network.port must be an integer from 0 to 65535, found 80.5']
   },
   {
     name: 'ports that count beyond the range',
@@ -278,7 +278,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a Redis port that is text',
     from: 'bind_ip: 0.0.0.0',
     to: 'redis_port: yes',
-    problems: ['13:15 network.redis_port must be a whole number from 0 to 65535, found "yes"']
+    problems: ['13:15 network.redis_port must be an integer from 0 to 65535, found "yes"']
   },
   {
     name: 'Redis ports that count beyond the range',
@@ -308,7 +308,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a Redis database beyond the range',
     from: 'bind_ip: 0.0.0.0',
     to: 'redis_database: 65536',
-    problems: ['13:19 network.redis_database must be a whole number from 0 to 65535, found 65536']
+    problems: ['13:19 network.redis_database must be an integer from 0 to 65535, found 65536']
   },
   {
     name: 'a libp2p port of 0',
@@ -455,7 +455,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     from: 'storage:',
     to: 'tuning:\n  probe_interval_ms: 990\nstorage:',
     problems: [
-      '10:22 tuning.probe_interval_ms (990) must be more than 990 for a tuning.probe_timeout_ms of 500, so that helpers can answer; raise the first or lower the second'
+      '10:22 tuning.probe_interval_ms (990) must be more than 990 for a tuning.probe_timeout_ms of 500, so that indirect probes can complete; raise the first or lower the second'
     ]
   },
   {
@@ -486,22 +486,20 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a number out of range',
     from: 'storage:',
     to: 'tuning:\n  requests_max: 0\nstorage:',
-    problems: ['10:17 tuning.requests_max must be a whole number from 1 to 65536, found 0']
+    problems: ['10:17 tuning.requests_max must be an integer from 1 to 65536, found 0']
   },
   {
     name: 'a duration without a unit',
     from: 'network:',
     to: 'network:\n  drain: 3',
-    problems: [
-      '12:10 network.drain must be a whole number with its unit, such as 3s or 500ms, up to 10m, or 0, found 3'
-    ]
+    problems: ['12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found 3']
   },
   {
     name: 'a duration with a fraction',
     from: 'network:',
     to: 'network:\n  drain: 0.5s',
     problems: [
-      '12:10 network.drain must be a whole number with its unit, such as 3s or 500ms, up to 10m, or 0, found "0.5s"'
+      '12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found "0.5s"'
     ]
   },
   {
@@ -517,14 +515,14 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     from: 'network:',
     to: 'network:\n  drain: 11m',
     problems: [
-      '12:10 network.drain must be a whole number with its unit, such as 3s or 500ms, up to 10m, or 0, found "11m"'
+      '12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found "11m"'
     ]
   },
   {
     name: 'a duration for a key in milliseconds',
     from: 'storage:',
     to: 'tuning:\n  heartbeat_ms: 100ms\nstorage:',
-    problems: ['10:17 tuning.heartbeat_ms must be a whole number from 10 to 10000, found "100ms"']
+    problems: ['10:17 tuning.heartbeat_ms must be an integer from 10 to 10000, found "100ms"']
   },
   {
     name: 'more nodes than a cluster may have',

@@ -109,7 +109,7 @@ suite('embedded members', ({ test }) => {
       } finally {
         await first.close()
       }
-      await rejects(open({ ...joining, path }), 'open_failed', /holds the copies of member first.*gokeydb leave/)
+      await rejects(open({ ...joining, path }), 'open_failed', /holds the replicas of member first.*gokeydb leave/)
     },
     { limitMs: 120_000 }
   )

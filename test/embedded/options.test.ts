@@ -21,7 +21,7 @@ const WRONG: ReadonlyArray<readonly [Record<string, unknown>, RegExp]> = [
   [{ prot: 1 }, /^options\.prot is unknown.*port/],
   [{ tuning: { heartbeat: 1 } }, /^options\.tuning\.heartbeat is unknown/],
   [{ tuning: 3 }, /^options\.tuning must be an object/],
-  [{ port: 70_000 }, /^options\.port must be a whole number from 0 to 65535/],
+  [{ port: 70_000 }, /^options\.port must be an integer from 0 to 65535/],
   [{ path: 5 }, /^options\.path must be text/],
   [{ path: '' }, /^options\.path must be text/],
   [{ path: null }, /^options\.path must be a string/],

@@ -72,6 +72,6 @@ suite('TestClock', ({ test }) => {
       /options.clock is only for a store in memory/
     )
     expect.match(await open({ clock: {} as TestClock }).then(() => '', String), /options.clock must be a TestClock/)
-    expect.match(String(await clock.advance(-1).catch(String)), /ms must be a whole number/)
+    expect.match(String(await clock.advance(-1).catch(String)), /ms must be an integer/)
   })
 })

@@ -55,8 +55,8 @@ suite('calls between nodes', ({ test }) => {
     const { id } = sent[0] as { readonly id: number }
     const reply = (from: number, replyId: number, refusal: string): void =>
       calls.step(peerOf(from), { kind: 'settings-reply', id: replyId, epoch: toEpoch(1), requests: [], refusal }, 1)
-    reply(10, id, 'from a stranger')
-    reply(2, id + 1, 'to another question')
+    reply(10, id, 'from a non-member')
+    reply(2, id + 1, 'to another request')
     reply(2, id, 'first')
     reply(3, id, 'second')
     expect.equal(refusals, ['first'])

@@ -183,7 +183,7 @@ suite('map changes that clients request', ({ test }) => {
     nodes.calls
       .get(nodes.at(1))
       ?.step(peerOf(2), { kind: 'change-request', id: 7, command: { kind: 'remove', member: toMemberId(4) } }, 0)
-    expect.match(JSON.stringify(nodes.sent), /clients may not ask for \\"remove\\"/)
+    expect.match(JSON.stringify(nodes.sent), /clients may not request \\"remove\\"/)
     expect.is(nodes.proposed.length, 0)
   })
 

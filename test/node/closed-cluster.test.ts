@@ -116,7 +116,7 @@ suite('a closed cluster', ({ test }) => {
     await world.run(5000)
     expect.match(
       await revoke(world, 'a', 'b'),
-      'First move its copies to other nodes: gokeydb leave HOST:PORT -node=b.'
+      'First move its replicas to other nodes: gokeydb leave HOST:PORT -node=b.'
     )
     world.node('a').driver?.changeMember('b', 'leave', { timeoutMs: 5000 }, () => {})
     expect.ok(await world.until(() => members(world) === 'a', 60_000))
@@ -136,7 +136,7 @@ suite('a closed cluster', ({ test }) => {
     await invite(world, 'a', 'closes')
     for (let count = 0; count < 130; count++)
       (await connect(world, 'a', peerOf(`n${String(count).replaceAll('0', 'o')}n`), {})).leave()
-    expect.is(lines.filter((line) => line.startsWith('refused')).length, 32 + 2)
+    expect.is(lines.filter((line) => line.startsWith('rejected')).length, 32 + 2)
   })
 
   test('does not log a line for each version that an outsider claims', async () => {
@@ -153,7 +153,7 @@ suite('a closed cluster', ({ test }) => {
     const thief = await connect(world, 'a', THIEF, { version: 100 })
     for (let version = 101; version < 230; version++) thief.greet({ version })
     await world.run(100)
-    expect.is(lines.filter((line) => line.startsWith('refused')).length, 32 + 2)
+    expect.is(lines.filter((line) => line.startsWith('rejected')).length, 32 + 2)
   })
 
   test('drops the connected holder of an invite when that expires, and at once when it is cancelled', async () => {

@@ -29,7 +29,7 @@ export async function change(world: World, at: string, what: AdmissionChange): P
     outcome = failure === undefined ? 'done' : Object.values(failure).join(' ')
   })
   await world.until(() => outcome !== undefined, 15_000)
-  return outcome ?? 'no answer'
+  return outcome ?? 'no response'
 }
 
 export const revoke = (world: World, at: string, node: string, force = false): Promise<string> =>

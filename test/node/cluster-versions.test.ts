@@ -35,7 +35,7 @@ async function oldCluster(seed: string, names = 'abc', options: Partial<WorldOpt
   }
   expect.ok(
     await world.until(() => (world.node('a').driver?.status().failureTolerance ?? 0) > 0, 60_000),
-    'the copies are made'
+    'the replicas are made'
   )
   return world
 }

@@ -51,7 +51,7 @@ suite('the commit delay', ({ test }) => {
     log.commit()
     expect.ok(delay.holds(10, Infinity, 2), 'committed in one log of two')
     others[1]?.commit()
-    expect.ok(delay.holds(10, Infinity, 2), '20 were answered, 10 wait')
+    expect.ok(delay.holds(10, Infinity, 2), '20 were acknowledged, 10 wait')
     expect.ok(delay.holds(26, Infinity, 3))
     expect.not(delay.holds(27, Infinity, 3), 'nine tenths of 30')
   })

@@ -80,7 +80,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
       arrivedCount += Math.max(0, (fixture.load[3] ?? 0) - load)
     }
     expect.is(fixture.load[3], 2)
-    expect.ok(arrivedCount <= 60, `${arrivedCount} copies arrived`)
+    expect.ok(arrivedCount <= 60, `${arrivedCount} replicas arrived`)
     expect.ok(fullMs <= 60_000, `full for ${fullMs} ms of six hours`)
   })
 

@@ -419,7 +419,7 @@ suite('the coordinator', ({ test }) => {
     expect.is(
       JSON.stringify(fixture.map.partitions.filter(({ id }) => stuck.includes(id))),
       placement,
-      'a member that returns is expected to have the copies that it had'
+      'a member that returns is expected to have the replicas that it had'
     )
   }
 
@@ -439,7 +439,7 @@ suite('the coordinator', ({ test }) => {
       const free = others.find((id) => !lost.some(({ replicas }) => replicas.includes(id))) ?? toMemberId(0)
       expect.match(
         fixture.coordinator.problems.ofLeave(fixture.map, holder) ?? '',
-        /has a copy of partition 0, which cannot be moved/
+        /has a replica of partition 0, which cannot be moved/
       )
       expect.not(fixture.coordinator.problems.isNeeded(fixture.map, holder, nowMs), 'the others may return')
       expect.is(fixture.coordinator.problems.ofLeave(fixture.map, free), undefined)

@@ -31,7 +31,7 @@ suite('nodes with identical start options', ({ test }) => {
     const world = worldOf([expecting(3), expecting(3), expecting(3)])
     for (const name of ['node1', 'node2']) world.start(name)
     await world.run(3000)
-    expect.match(said(world, 'node2'), 'waiting to found a cluster of 3: found node2 (this node), node1; 1 missing')
+    expect.match(said(world, 'node2'), 'waiting to bootstrap a cluster of 3: found node2 (this node), node1; 1 missing')
     world.start('node3')
     expect.ok(await world.until(haveMaps(world), 1000))
     const map = world.node('node3').driver?.map()
@@ -59,7 +59,7 @@ suite('nodes with identical start options', ({ test }) => {
     const mend = world.network.names.disturb('failing')
     startAll(world)
     await world.run(2000)
-    expect.match(said(world, 'node1'), 'no answer yet from the name server')
+    expect.match(said(world, 'node1'), 'no response yet from the name server')
     mend()
     expect.ok(await world.until(haveMaps(world), 2000))
   })
@@ -89,7 +89,7 @@ suite('nodes with identical start options', ({ test }) => {
   test('count a failing address as tried, unless the secret is the reason', () => {
     const after = (reason: string): string | undefined =>
       unsearched({ unanswered: [], addresses: [{ multiaddr: addressAt(0), state: 'failed', reason }] }, () => true)
-    expect.is(after('no answer'), undefined)
+    expect.is(after('no response'), undefined)
     expect.match(after(WRONG_SECRET) ?? '', 'has another secret')
   })
 })

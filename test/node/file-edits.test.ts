@@ -160,7 +160,7 @@ suite('edits of files, and commands', ({ test }) => {
     expect.match(await nodes.edit('n2', { partitions: 1, groups: [['n2', 'n3', 'n4']] }), /warn waiting/)
     expect.is(await leave(nodes.world, 'n2', 'n4'), undefined)
     expect.is(await ask(nodes.world, 'n1', 'cancel'), undefined)
-    await nodes.logged(/^n2 warn dropped: .*asked to leave: n4;/)
+    await nodes.logged(/^n2 warn dropped: .*told to leave: n4;/)
   })
 
   test('a member that has left only returns to the map by an edit of groups that name it', async () => {

@@ -59,7 +59,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
         })
       expect.ok(await world.until(() => answer !== undefined, 5000))
       expect.equal(answer, [undefined])
-      expect.ok(await world.until(() => world.node(other).hasDeparted, 20_000), 'it hands its copies over and leaves')
+      expect.ok(await world.until(() => world.node(other).hasDeparted, 20_000), 'it transfers its replicas and leaves')
     })
   }
 

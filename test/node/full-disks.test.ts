@@ -110,7 +110,7 @@ suite('full disks', ({ test }) => {
     const at = nameOf(before[0])
     world.lose(nameOf(before[2]))
     const newcomer = (): string => nameOf(mapOn(world, at).partitions[0]?.replicas.find((id) => !before.includes(id)))
-    expect.ok(await world.until(() => newcomer() !== '', 60_000), 'the lost copy is replaced')
+    expect.ok(await world.until(() => newcomer() !== '', 60_000), 'the lost replica is replaced')
     const chosen = newcomer()
     world.node(chosen).disk.availableBytes = 2e6
     expect.ok(

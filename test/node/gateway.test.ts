@@ -146,7 +146,7 @@ suite('a gateway', ({ test }) => {
       const { request, answers } = now.get()
       expect.is.not(request.id, late)
       expect.ok(Number.isSafeInteger(request.id))
-      now.gateway.response(OTHER, value(late, 'what another client asked for'))
+      now.gateway.response(OTHER, value(late, 'what another client requested'))
       expect.equal(answers, [], `generation ${generation}`)
       now.gateway.response(OTHER, value(request.id, 'mine'))
       expect.is(answers.length, 1)
@@ -361,7 +361,7 @@ suite('a gateway', ({ test }) => {
       id: requests.at(-1)?.id as number,
       code: 'not_master',
       master: undefined,
-      reason: 'an election is under way'
+      reason: 'an election is in progress'
     })
     asked.route(1030)
     expect.equal(targets, [OTHER, OTHER])

@@ -231,7 +231,10 @@ suite('a revoked node', ({ test }) => {
       await revoke(world, 'a', 'b'),
       /^change_refused without b, the cluster map has no quorum. First start c.*--force/
     )
-    expect.is(await revoke(world, 'a', 'a'), 'change_refused a node cannot revoke itself: ask another member')
+    expect.is(
+      await revoke(world, 'a', 'a'),
+      'change_refused a node cannot revoke itself: send the request to another member'
+    )
     expect.match(await revoke(world, 'a', 'x'), /^change_refused no known node has the name x/)
     expect.is(await revoke(world, 'a', 'b', true), 'done')
     expect.equal(

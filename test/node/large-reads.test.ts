@@ -32,7 +32,7 @@ suite('reads of more bytes than one turn may return', ({ test }) => {
             countByTurn.set(turnCount, (countByTurn.get(turnCount) ?? 0) + 1)
           })
         }
-        expect.ok(await world.until(() => kinds.length === READ_COUNT, 200), `${kinds.length} answers on ${name}`)
+        expect.ok(await world.until(() => kinds.length === READ_COUNT, 200), `${kinds.length} responses on ${name}`)
         expect.equal([...new Set(kinds)], ['value'])
         expect.is(Math.max(...countByTurn.values()), 3)
       }
@@ -60,7 +60,7 @@ suite('reads of more bytes than one turn may return', ({ test }) => {
         world.node('a').get(Buffer.from(`key ${i}`), options, () => largeCountsAtAnswers.push(largeCount))
       expect.ok(
         await world.until(() => largeCount >= 600 && largeCountsAtAnswers.length === READ_COUNT, 5000),
-        'all reads are answered'
+        'all reads are served'
       )
       const passedCount = Math.max(...largeCountsAtAnswers)
       expect.ok(passedCount <= 3 * clientCount, `a read waited for ${passedCount} large ones`)

@@ -22,7 +22,7 @@ import { called, transact, valueAt } from './store-world.js'
 
 const NAMES = ['n1', 'n2', 'n3']
 const KEY_COUNT = 3
-const VERIFIES = 'a master verifies its copy before another one is deleted'
+const VERIFIES = 'a master verifies its replica before another one is deleted'
 
 const keyOf = (at: number): Buffer => Buffer.from(`key ${at}`)
 const storageKey = (at: number, isBack = false): Buffer => dataKey(bucketOf(keyOf(at), 0), keyOf(at), isBack)

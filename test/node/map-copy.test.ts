@@ -215,7 +215,7 @@ suite('the distribution of the map', ({ test }) => {
       ])
       await world.run(1)
     }
-    expect.ok(answers >= 1 && answers < 10, `${answers} answers`)
+    expect.ok(answers >= 1 && answers < 10, `${answers} responds`)
     expect.equal(world.node('a').driver?.map()?.epoch, epoch)
     expect.is(await ask(world, 'a', 4), undefined)
     await ends(world)

@@ -59,7 +59,7 @@ suite('a partition that lacks replicas', ({ test }) => {
     expect.is(
       missing({ voters: ids(1, 2, 3), learners: ids(4, 5), incomplete: ids(4) }),
       0,
-      'the old copy stays until the new one is complete'
+      'the old replica stays until the new one is complete'
     )
   })
 

@@ -27,7 +27,7 @@ suite('connection diagnostics for operators', ({ test }) => {
       { name: 'member' as NodeName, peer: PEER }
     ]
     for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`, ADDRESS, '/ip4/10.0.0.9/tcp/9080'])
-      notices.dialFailed(target, 'no answer', members, 60_000)
+      notices.dialFailed(target, 'no response', members, 60_000)
     expect.equal(names, ['member', 'member', 'listed', undefined])
   })
 
@@ -53,7 +53,7 @@ suite('connection diagnostics for operators', ({ test }) => {
         { record: { name: 'b', peer: 'other', multiaddrs: [shared] } }
       ]
     }
-    for (const target of [PEER, ADDRESS, shared]) notices.dialFailed(target, 'no answer', [], 60_000, known)
+    for (const target of [PEER, ADDRESS, shared]) notices.dialFailed(target, 'no response', [], 60_000, known)
     expect.equal(names, ['a', 'a', undefined])
   })
 
@@ -72,7 +72,7 @@ suite('connection diagnostics for operators', ({ test }) => {
       { kind: 'joiner' },
       0
     )
-    for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`]) notices.dialFailed(target, 'no answer', [], 60_000)
+    for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`]) notices.dialFailed(target, 'no response', [], 60_000)
     expect.equal(lines, [
       'info a node that is not a member cannot be reached',
       'info a node that is not a member cannot be reached'
@@ -82,7 +82,7 @@ suite('connection diagnostics for operators', ({ test }) => {
   test('give the secret as the reason why a member cannot be reached, until a dial fails for another reason', () => {
     const notices = new Notices(silentLogger, { kind: 'named', peers: [] } as unknown as NodeOrigin, 0)
     const name = 'member' as NodeName
-    const texts = [WRONG_SECRET, 'no answer'].map((reason) => {
+    const texts = [WRONG_SECRET, 'no response'].map((reason) => {
       notices.dialFailed(PEER, reason, [{ name, peer: PEER }], 0)
       return notices.unreachedText([name])
     })

@@ -128,7 +128,7 @@ suite(
         const slaveOf = (own: typeof left, other: typeof left): string =>
           members.find(({ id }) => own?.replicas[1] === id && other?.replicas.includes(id) === false)?.name ?? ''
         const late = [slaveOf(left, right), slaveOf(right, left)]
-        expect.not(late.includes(''), 'a slave of each half that has no copy of the other one')
+        expect.not(late.includes(''), 'a slave of each half that has no replica of the other one')
         for (const name of late) world.crash(name, 'nothing')
         const at = [...'abcdefg'].find((name) => !late.includes(name)) as string
         await world.run(20_000)

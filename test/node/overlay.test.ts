@@ -110,7 +110,7 @@ suite('nodes in the overlay', ({ before, test }) => {
     expect.ok(node, 'every node is connected to a replica')
     await world.set(node.name, 'again and again', '0')
     const [used] = NAMED.filter((name) => node.transport?.isConnected(world.node(name).peer))
-    expect.ok(used, `${node.name} asked no member`)
+    expect.ok(used, `${node.name} queried no member`)
     for (let i = 1; i <= 6; i++) {
       await world.run(20_000)
       expect.ok(
@@ -176,7 +176,7 @@ suite('a configuration that names more nodes than a full mesh allows', ({ test }
         world.running().every(({ driver }) => driver?.status().admitted === true),
       20_000
     )
-    expect.ok(isFounded, 'the cluster is not founded')
+    expect.ok(isFounded, 'the cluster is not bootstrapped')
     await world.run(120_000)
     const counts = world.running().map((node) => connectionsOf(world, node).length)
     expect.ok(Math.max(...counts) <= CONNECTIONS_MAX, `connections: ${counts.join(' ')}`)

@@ -131,7 +131,7 @@ suite('nodes that all get new addresses at once', ({ test }) => {
     const world = await grown(seed, 'abc', 1, { addresses: 5 })
     for (const name of 'abc') world.readdress(name)
     await world.run(5000)
-    expect.not(await world.until(() => areTogether(world), 180_000), 'the DHT cannot be asked without a connection')
+    expect.not(await world.until(() => areTogether(world), 180_000), 'the DHT cannot be queried without a connection')
     return world
   }
 

@@ -65,7 +65,7 @@ suite('pipelined writes of one key through a slave', ({ test }) => {
         await world.run(2)
         if (value === WRITE_COUNT / 2) world.crash('a')
       }
-      expect.ok(await world.until(() => answers.size === WRITE_COUNT, 300_000), 'all are answered')
+      expect.ok(await world.until(() => answers.size === WRITE_COUNT, 300_000), 'all get a response')
       const done = [...answers]
         .flatMap(([value, answer]) => (answer.kind === 'set' ? [{ value, revision: answer.revision }] : []))
         .sort((one, other) => one.value - other.value)

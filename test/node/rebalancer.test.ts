@@ -195,7 +195,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
       world.start('n32')
       expect.ok(
         await world.until(() => (world.node('n32').driver?.status().partitions.masters ?? 0) > 0, 60_000),
-        'the newcomer becomes a master'
+        'the new node becomes a master'
       )
       await world.until(() => false, 5000)
       const masters = new Map(

@@ -116,7 +116,7 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
         [2, 1, 767],
         [3, 1, 1023]
       ],
-      'the newest copy of the left half lacks the others'
+      'the newest replica of the left half lacks the others'
     )
   })
 

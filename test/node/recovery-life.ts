@@ -23,7 +23,7 @@ export async function recover(world: World, at: string, lost: readonly string[])
   world.node(at).driver?.recover(lost, { timeoutMs: 30_000 }, (given) => {
     answer = [given]
   })
-  expect.ok(await world.until(() => answer !== undefined, 40_000), 'there is an answer')
+  expect.ok(await world.until(() => answer !== undefined, 40_000), 'there is a response')
   return answer?.[0]
 }
 
@@ -52,7 +52,7 @@ export async function leave(world: World, at: string, name: string): Promise<KvE
   world.node(at).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
     answer = [given]
   })
-  expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is an answer')
+  expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is a response')
   return answer?.[0]
 }
 
@@ -223,7 +223,7 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
     expect.is(
       (await world.get(pick(random, staying), key, { timeoutMs: 20_000 })).kind,
       'value',
-      `${key}, of which there was a copy`
+      `${key}, of which there was a replica`
     )
 
   if (isCutOff || random.below(2) === 0) {

@@ -63,7 +63,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       for (const name of 'ab') world.crash(name)
       await world.run(20_000)
       const reasonOf = async (lost: string): Promise<string> => JSON.stringify(await recover(world, 'c', [...lost]))
-      expect.match(await reasonOf('a'), /b cannot be reached either, and may have the only copy of some keys/)
+      expect.match(await reasonOf('a'), /b cannot be reached either, and may have the only replica of some keys/)
       expect.match(await reasonOf('abd'), /d is not lost, but running/)
       expect.match(await reasonOf('d'.repeat(MAP_MEMBER_COUNT_MAX + 1)), /"d is not lost, but running/)
       world.start('a')
@@ -161,7 +161,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       await world.run(20_000)
       expect.ok(
         mapOn(world, 'a').partitions.some(({ replicas }) => replicas.every((member) => [1, 2, 5].includes(member))),
-        'a partition has its copies on these three'
+        'a partition has its replicas on these three'
       )
       const masterless = (): boolean =>
         [...'abcd'].some((name) => (world.node(name).driver?.status().partitions.masterless ?? 0) > 0)
@@ -361,7 +361,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       expect.match(
         JSON.stringify(await recover(world, 'e', ['a', 'b', 'c', 'd'])),
         /has a newer map of this cluster/,
-        'the new member would be declared lost, with its copies'
+        'the new member would be declared lost, with its replicas'
       )
       expect.ok(
         await world.until(() => mapOn(world, 'e').members.length === 6, 80_000),

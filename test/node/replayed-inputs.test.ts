@@ -167,7 +167,7 @@ async function record(): Promise<readonly Recording[]> {
   await start('d')
   expect.ok(
     await world.until(() => world.running().every(({ driver }) => driver?.status().partitions.replicas === 3), 60_000),
-    'the copies are spread'
+    'the replicas are spread'
   )
   await world.run(1000)
   return recordings

@@ -74,12 +74,12 @@ suite('one safe step towards the desired replicas', ({ test }) => {
   for (const [what, sketch, expected] of [
     ['does nothing if the replicas are as desired', { voters: [1, 2, 3], desired: [3, 1, 2] }, 'nothing'],
     [
-      'gives no zone half of the votes while another copy is incomplete',
+      'gives no zone half of the votes while another replica is incomplete',
       { voters: [1, 2, 3], learners: [4, 5], desired: [1, 4, 5], behind: [5], zones: 'abcbc' },
       'nothing'
     ],
     [
-      'gives a zone half of the votes early if a voter does not answer',
+      'gives a zone half of the votes early if a voter does not respond',
       { voters: [1, 2, 3], learners: [4, 5], desired: [4, 5, 3], behind: [5], gone: [3], zones: 'abcba' },
       'promote 4'
     ],
@@ -131,12 +131,12 @@ suite('one safe step towards the desired replicas', ({ test }) => {
       'hand-over 2'
     ],
     [
-      'lets an only voter keep all votes until the new copies are complete: with two voters, the loss of either would stop the group',
+      'lets an only voter keep all votes until the new replicas are complete: with two voters, the loss of either would stop the group',
       { voters: [1], learners: [2], desired: [2, 3] },
       'add-learner 3'
     ],
     [
-      'gives the successor of an only voter no vote while another copy is incomplete',
+      'gives the successor of an only voter no vote while another replica is incomplete',
       { voters: [1], learners: [2, 3], desired: [2, 3], behind: [3] },
       'nothing'
     ],
@@ -171,12 +171,12 @@ suite('one safe step towards the desired replicas', ({ test }) => {
       'nothing'
     ],
     [
-      'does not promote a learner that does not answer',
+      'does not promote a learner that does not respond',
       { voters: [1, 2], learners: [3], desired: [1, 2, 3], gone: [3] },
       'nothing'
     ],
     [
-      'removes an undesired learner at once if it does not answer',
+      'removes an undesired learner at once if it does not respond',
       { voters: [1, 2, 3], learners: [4], desired: [1, 2, 5], gone: [4] },
       'remove 4'
     ],
@@ -217,7 +217,7 @@ suite('one safe step towards the desired replicas', ({ test }) => {
     ],
     ['removes no voter if the others are no quorum', { voters: [1, 2, 3], desired: [1], gone: [2, 3] }, 'nothing'],
     [
-      'removes no voter while two of the others have not answered lately',
+      'removes no voter while two of the others have not responded lately',
       { voters: [1, 2, 3, 4, 5], desired: [1, 3, 4], unsure: [4, 5] },
       'nothing'
     ],
@@ -254,12 +254,12 @@ suite('one safe step towards the desired replicas', ({ test }) => {
     ],
     ['removes other undesired voters before the master', { voters: [1, 2, 3, 4, 5], desired: [2, 3, 4] }, 'remove 5'],
     [
-      'lets members that were given up keep their copies if there are too few others',
+      'lets members that were given up keep their replicas if there are too few others',
       { voters: [1, 2, 3], desired: [1], copies: 3, gone: [2] },
       'demote 2'
     ],
     [
-      'lets every member that was given up keep its copy, not only the first one',
+      'lets every member that was given up keep its replica, not only the first one',
       { voters: [1, 3], learners: [2], desired: [1], copies: 3, gone: [2] },
       'demote 3'
     ],
@@ -269,37 +269,37 @@ suite('one safe step towards the desired replicas', ({ test }) => {
       'nothing'
     ],
     [
-      'removes a member that was given up and leaves, however few copies are left',
+      'removes a member that was given up and leaves, however few replicas are left',
       { voters: [1], learners: [2, 3], desired: [1], copies: 3, gone: [2, 3], leaving: [3] },
       'remove 3'
     ],
     [
-      'keeps the copy of a leaving member that answers until the new one is complete, even if it is a little behind',
+      'keeps the replica of a leaving member that responds until the new one is complete, even if it is a little behind',
       { voters: [1], learners: [2, 3], desired: [1, 3], behind: [2, 3], leaving: [2] },
       'nothing'
     ],
     [
-      'keeps the copy of a leaving member that a new master has not heard from yet',
+      'keeps the replica of a leaving member that a new master has not heard from yet',
       { voters: [1], learners: [2, 3], desired: [1, 3], behind: [2, 3], unheard: [2], leaving: [2] },
       'nothing'
     ],
     [
-      'keeps spare copies until the new ones are complete',
+      'keeps spare replicas until the new ones are complete',
       { voters: [1], learners: [2, 3, 4, 5], desired: [1, 4, 5], gone: [2, 3], behind: [4, 5] },
       'nothing'
     ],
     [
-      'removes spare copies once the new ones are complete',
+      'removes spare replicas once the new ones are complete',
       { voters: [1], learners: [2, 3, 4, 5], desired: [1, 4, 5], gone: [2, 3] },
       'remove 2'
     ],
     [
-      'keeps no copy that was never complete',
+      'keeps no replica that was never complete',
       { voters: [1], learners: [2, 3], desired: [1, 3], behind: [2, 3], empty: [2] },
       'remove 2'
     ],
     [
-      'lets an unreachable voter of five keep its copy while the new members are still empty',
+      'lets an unreachable voter of five keep its replica while the new members are still empty',
       { voters: [1, 2, 3, 4, 5], learners: [6, 7], desired: [1, 2, 3, 6, 7], gone: [4, 5], behind: [6, 7] },
       'demote 4'
     ],

@@ -60,7 +60,7 @@ suite('disks that are rolled back before any other node knows how much they had'
         .map(({ driver }) => driver?.status().partitions.masterless)
         .join(),
       '0,0,0,0',
-      'the partition has a master, whatever the kept copy knows'
+      'the partition has a master, whatever the kept replica knows'
     )
     expect.ok(await world.until(() => tolerances(world) === '1,1,1,1', 60_000), tolerances(world))
   })

@@ -28,7 +28,7 @@ export async function grown(
   const isPlaced = (): boolean =>
     world.running().reduce((sum, node) => sum + (node.driver?.status().partitions.replicas ?? 0), 0) ===
       copies * partitions && mapOn(world, 'a').partitions.every(({ replicas }) => replicas.length === copies)
-  expect.ok(await world.until(isPlaced, 60_000), 'the copies are placed')
+  expect.ok(await world.until(isPlaced, 60_000), 'the replicas are placed')
   return world
 }
 
@@ -47,7 +47,7 @@ export async function ask(world: World, at: string, what: number | 'cancel'): Pr
   const driver = world.node(at).driver
   if (what === 'cancel') driver?.cancelPlan({ timeoutMs: 10_000 }, answer)
   else driver?.scale(what, { timeoutMs: 10_000 }, answer)
-  expect.ok(await world.until(() => answered, 15_000), 'there is an answer')
+  expect.ok(await world.until(() => answered, 15_000), 'there is a response')
   return failure
 }
 
@@ -57,7 +57,7 @@ export async function planAt(world: World, at: string, partitions?: number): Pro
   world.node(at).driver?.plan({ partitions, timeoutMs: 10_000 }, (answer) => {
     if (answer.kind === 'plan') plan = answer.plan
   })
-  expect.ok(await world.until(() => plan !== undefined, 15_000), 'the coordinator answers')
+  expect.ok(await world.until(() => plan !== undefined, 15_000), 'the coordinator responds')
   return plan as PlanReport
 }
 

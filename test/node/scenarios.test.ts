@@ -330,7 +330,7 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
     expect.ok(world.node('c').disk.corrupt(dataKey(bucketOf(key), key), 77))
     const local = await world.get('c', 'k', { consistency: 'local' })
     expect.is(text(local), 'value')
-    expect.is(world.node('c').driver?.partitions()[0]?.role, 'slave', 'it needs no refill')
+    expect.is(world.node('c').driver?.partitions()[0]?.role, 'slave', 'it needs no resync')
     expect.is((await world.set('c', 'k', 'next')).kind, 'set')
     await world.run(2000)
     expect.is(text(await world.get('c', 'k', { consistency: 'local' })), 'next')

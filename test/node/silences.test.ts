@@ -29,7 +29,7 @@ suite('a connected peer that does not respond', ({ test }) => {
   })
 
   for (const [what, happens] of [
-    ['it answers', 'heard'],
+    ['it responds', 'heard'],
     ['it is connected again', 'disconnected']
   ] as const) {
     test(`gets the full time for a response again once ${what}`, () => {

@@ -48,7 +48,7 @@ suite('a name among the addresses to join', ({ test }) => {
     world.start('c')
     await world.run(2000)
     expect.equal(look(), [NODES_NAME, 'own', 'connected', 'connected'])
-    expect.match(why(), 'the name server gives no answer')
+    expect.match(why(), 'the name server gives no response')
   })
 
   test('may list the node at an address that it does not know as its own', async () => {

@@ -105,7 +105,7 @@ suite('replicas of members that were replaced', ({ test }) => {
       for (const endMs = world.nowMs + 60_000; world.nowMs < endMs; await world.run(100)) {
         const installing = [...'abc'].filter((name) => world.node(name).driver?.partitions()[0]?.role === 'installing')
         expect.ok(installing.length <= 1, installing.join())
-        expect.equal(keyCounts(), [40, 40, 40], 'the old copies stay until then')
+        expect.equal(keyCounts(), [40, 40, 40], 'the old replicas stay until then')
         for (const name of installing) replaced.add(name)
       }
       expect.is(replaced.size, 2)

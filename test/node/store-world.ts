@@ -15,7 +15,7 @@ export async function called<Answer>(
   call(driver.store, (answer) => {
     answers.push(answer)
   })
-  expect.ok(await world.until(() => answers.length > 0, 60_000), 'there is an answer')
+  expect.ok(await world.until(() => answers.length > 0, 60_000), 'there is a response')
   return answers[0] as Answer
 }
 

@@ -182,7 +182,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     for (const reason of ['the sender is not accepted here', 'the sender is not a member here']) {
       const sent = stranger.sendSnapshot()
       expect.ok(await world.until(() => sent.outcome !== undefined, 1000))
-      expect.equal(sent, { frameCount: 0, outcome: `the receiver gave up: ${reason}` })
+      expect.equal(sent, { frameCount: 0, outcome: `the receiver aborted: ${reason}` })
       stranger.greet()
       await world.run(1000)
     }
@@ -306,7 +306,7 @@ suite("a member's rejection of a disk", ({ test }) => {
     )
     refuse(greeted[0]?.lineage?.marks.at(-1) ?? 0)
     await world.run(2000)
-    expect.is(world.node('b').fatal, undefined, 'the refusal was sent to an earlier process')
+    expect.is(world.node('b').fatal, undefined, 'the rejection was sent to an earlier process')
     refuse(greeted.at(-1)?.lineage?.marks.at(-1) ?? 0)
     await world.run(2000)
     expect.match(world.node('b').fatal ?? '', 'it is an old one')

@@ -44,7 +44,7 @@ async function declareGone(world: World, name: string, through = 'a'): Promise<K
   world.node(through).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
     answer = [given]
   })
-  expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is an answer')
+  expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is a response')
   return answer?.[0]
 }
 
@@ -176,7 +176,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       for (const name of 'ab') world.start(name)
       expect.ok(
         await world.until(() => world.node('b').driver?.status().admitted === true, 20_000),
-        'the cluster is founded'
+        'the cluster is bootstrapped'
       )
       world.wipe('a')
       world.start('a')
@@ -239,7 +239,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       world.node('a').origin = d.origin
       world.crash('a')
       world.start('a')
-      expect.ok(await world.until(() => copiesOf(world, 'd') === 4, 60_000), 'it has its copies')
+      expect.ok(await world.until(() => copiesOf(world, 'd') === 4, 60_000), 'it has its replicas')
       expect.is(await declareGone(world, 'c'), undefined)
       await isReplaced(world, 'd', 4, 30_000)
     },

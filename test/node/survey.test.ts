@@ -68,7 +68,7 @@ async function answerOf<Answer>(
   ask((given) => {
     answers.push(given)
   })
-  expect.ok(await world.until(() => answers.length > 0, withinMs), `there is an answer within ${withinMs} ms`)
+  expect.ok(await world.until(() => answers.length > 0, withinMs), `there is a response within ${withinMs} ms`)
   return answers[0] as Answer
 }
 
@@ -243,7 +243,7 @@ suite('a survey of the members', ({ test }) => {
     const shown = reports[0]
       ?.filter(({ name }) => name >= 'e')
       .map(({ name, answer, version }) => `${name} ${answer} ${version}`)
-    expect.equal(shown, ['j1 given 0.0.0', 'e given 0.0.0', 'f silent undefined'], 'the late answers change nothing')
+    expect.equal(shown, ['j1 given 0.0.0', 'e given 0.0.0', 'f silent undefined'], 'the late responses change nothing')
     expect.is(leftBehind(driver?.counts()), '')
   })
 })

@@ -242,7 +242,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
       world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (given) => {
         answer = [given]
       })
-      expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is an answer')
+      expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is a response')
       expect.match(JSON.stringify(answer), /cannot be declared lost/)
     },
     { limitMs: 60_000 }

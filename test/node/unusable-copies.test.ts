@@ -77,7 +77,7 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
     }
     for (const name of names) world.start(name)
     await world.run(20_000)
-    expect.ok(keptCopies(world) > 0, 'some copies contradict their masters')
+    expect.ok(keptCopies(world) > 0, 'some replicas contradict their masters')
     return world
   }
   const keptCopies = (world: World): number =>
@@ -127,10 +127,10 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
       await world.run(20_000)
       expect.match(
         (await planAt(world, 'a')).waitingFor,
-        /^. (does not answer the master|has no usable copy) of partition/
+        /^. (does not respond to the master|has no usable replica) of partition/
       )
       await ends(world, 'cancelled')
-      expect.match((await planAt(world, 'a')).reason, /^it waited too long: . has no usable copy of partition/)
+      expect.match((await planAt(world, 'a')).reason, /^it waited too long: . has no usable replica of partition/)
     },
     { limitMs: 60_000 }
   )

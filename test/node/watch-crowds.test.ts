@@ -195,7 +195,7 @@ suite('contention between scans', ({ test }) => {
       return key
     }
     const [slow, used] = [cursorAt('slow'), cursorAt('used')]
-    expect.equal([keyAt(used), keyAt(used)], ['used', 'used'], 'a page can be asked again')
+    expect.equal([keyAt(used), keyAt(used)], ['used', 'used'], 'a page can be requested again')
     for (let page = 0; page < 11_000; page++) keyAt(cursorAt(`${page}`))
     expect.equal([keyAt(slow), keyAt(used)], ['slow', undefined])
     const abandoned = cursorAt('abandoned')

@@ -50,7 +50,7 @@ async function write(world: World, node: VirtualNode): Promise<string> {
     (given) => (answer = given)
   )
   await world.until(() => answer !== undefined, 4000)
-  return answer?.kind ?? 'no answer'
+  return answer?.kind ?? 'no response'
 }
 
 function vanish(world: World, node: VirtualNode): void {

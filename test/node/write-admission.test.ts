@@ -14,7 +14,7 @@ const TROUBLES = [
   ['applied before', 'repeat: set'],
   ['moved', 'misrouted: the key has moved'],
   ['proposed before', 'repeat: undefined'],
-  ['revocation', 'misrouted: the node that was asked'],
+  ['revocation', 'misrouted: the node that received the request'],
   ['full disk', 'disk_full: '],
   ['full log', 'overloaded: a slave that the quorum needs'],
   ['unreadable', 'unreadable'],

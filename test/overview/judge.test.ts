@@ -93,7 +93,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     factsOf(withPartition(withMembers(seven, 'n3', { running: false }), 3, { master: undefined })),
     'warning election member_suspect no_tolerance'
   ],
-  ['a member without copies is dead', factsOf(withMembers(seven, 'n6', DEAD)), 'warning member_dead'],
+  ['a member without replicas is dead', factsOf(withMembers(seven, 'n6', DEAD)), 'warning member_dead'],
   [
     'a member was stopped',
     factsOf(withMembers(seven, 'n5', { ...DEAD, health: 'left' })),
@@ -110,7 +110,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     'warning member_unknown'
   ],
   [
-    'two copies of a partition are lost',
+    'two replicas of a partition are lost',
     factsOf(withMembers(seven, 'n4 n5', DEAD)),
     'critical no_quorum member_dead no_tolerance'
   ],
@@ -126,9 +126,13 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     'warning copying_stalled'
   ],
   ['a leaving member is dead', factsOf(withMembers(seven, 'n6', { ...DEAD, leaving: true })), 'warning member_leaving'],
-  ['a new member copies', surveyed(copying('n6', false)), 'ok'],
-  ['a new member waits while another one copies', surveyed(copying('n5', true), copying('n6', false)), 'ok'],
-  ['a new member copies nothing', surveyed(copying('n6', true)), 'warning copying_stalled'],
+  ['a new member receives snapshots', surveyed(copying('n6', false)), 'ok'],
+  [
+    'a new member waits while another one receives snapshots',
+    surveyed(copying('n5', true), copying('n6', false)),
+    'ok'
+  ],
+  ['a new member receives no snapshot', surveyed(copying('n6', true)), 'warning copying_stalled'],
   [
     "the cluster does not follow a new node's file",
     factsOf(seven, { status: { ...status, ready: false, reasons: ["copies: this node's configuration file"] } }),
@@ -144,16 +148,16 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     factsOf(seven, { status: { ...status, ready: false, reasons: ['copies: this node is new'] } }),
     'ok'
   ],
-  ['a copy is damaged', surveyed(faulty('n1', 'damaged')), 'warning copies_damaged'],
+  ['a replica is damaged', surveyed(faulty('n1', 'damaged')), 'warning copies_damaged'],
   [
-    'all copies are damaged',
+    'all replicas are damaged',
     surveyed(...['n0', 'n1', 'n2'].map((name) => faulty(name, 'damaged'))),
     'warning copies_damaged'
   ],
   ['a value is lost', surveyed(faulty('n1', 'lost')), 'critical values_lost'],
-  ['a copy is outvoted', surveyed(faulty('n1', 'differing')), 'warning copies_outvoted'],
+  ['a replica is outvoted', surveyed(faulty('n1', 'differing')), 'warning copies_outvoted'],
   [
-    'two copies differ, and the third has no vote',
+    'two replicas differ, and the third has no vote',
     surveyed(faulty('n0', 'differing'), faulty('n1', 'differing'), faulty('n2', 'damaged')),
     'critical copies_differ copies_damaged'
   ],
@@ -173,7 +177,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     'critical writes_refused'
   ],
   [
-    'a copy does not answer its master',
+    'a replica does not respond to its master',
     factsOf(withPartition(seven, 0, { unavailable: ['n1'] })),
     'warning no_tolerance copies_unavailable'
   ],
@@ -208,7 +212,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
     'warning members_separated'
   ],
   [
-    'this node cannot connect to any copy',
+    'this node cannot connect to any replica',
     surveyed(told('n0', { cannotReach: ['n3', 'n4', 'n5'] })),
     'critical out_of_reach members_separated'
   ],
@@ -270,11 +274,11 @@ suite('the health evaluation', ({ test }) => {
     const summaryOf = (facts: Facts): string => overviewOf(facts).health.summary
     expect.is(
       summaryOf(zoned('abcd', 'b')),
-      'All is well: 4 nodes, 4 partitions; any 1 node may fail; any one of 4 zones may fail; masters prefer zone b.'
+      'Healthy: 4 nodes, 4 partitions; any 1 node may fail; any one of 4 zones may fail; masters prefer zone b.'
     )
     expect.is(summaryOf(zoned('abca')), 'The loss of zone a can stop partitions 2 and 3.')
     const far = zoned('abcd', '', { ...wellState(4, 4), hearsMasters: false })
-    expect.is(summaryOf(far), 'All is well: 4 nodes, 4 partitions; any 1 node may fail.')
+    expect.is(summaryOf(far), 'Healthy: 4 nodes, 4 partitions; any 1 node may fail.')
     expect.is(
       summaryOf({ ...far, status: { ...status, zones: [{ name: 'c', mayFail: false }] } }),
       'The loss of zone c can stop some partitions.'
@@ -290,7 +294,7 @@ suite('the health evaluation', ({ test }) => {
       nextOf(factsOf(withMembers(seven, 'n5', { ...DEAD, goneSeconds: 301 })), 'member_dead'),
       'are being replaced'
     )
-    expect.match(nextOf(factsOf(withMembers(seven, 'n6', DEAD)), 'member_dead'), 'No copies depend on it')
+    expect.match(nextOf(factsOf(withMembers(seven, 'n6', DEAD)), 'member_dead'), 'No replicas depend on it')
     expect.match(nextOf(factsOf(withMembers(wellState(3, 4), 'n2', DEAD)), 'member_dead'), 'There is no other node')
     expect.match(
       nextOf(factsOf(withMembers(seven, 'n1 n2', DEAD)), 'member_dead'),
@@ -302,15 +306,15 @@ suite('the health evaluation', ({ test }) => {
     const placed = { ...seven, isPlacedByFile: true }
     expect.match(
       nextOf(factsOf(withMembers(placed, 'n5', { ...DEAD, goneSeconds: 301 })), 'member_dead'),
-      /^Its copies are not moved .*-node=n5", and start a new node/
+      /^Its replicas are not moved .*-node=n5", and start a new node/
     )
     expect.match(
       nextOf(factsOf(withMembers(placed, 'n4 n5', DEAD)), 'member_dead'),
-      /^Their copies are not moved .* Start them again\.$/
+      /^Their replicas are not moved .* Start them again\.$/
     )
     expect.is(
       nextOf(factsOf(withMembers(seven, 'n4 n5', DEAD)), 'member_dead'),
-      'Some of their copies cannot be replaced without a quorum. Start them again.'
+      'Some of their replicas cannot be replaced without a quorum. Start them again.'
     )
   })
 

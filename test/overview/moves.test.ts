@@ -27,7 +27,7 @@ suite('the health evaluation while replicas move', ({ test }) => {
       const untilMs = world.nowMs + 1500
       expectNoAlarm(
         await linesUntil(world, `a${name}`, () => world.nowMs > untilMs),
-        new RegExp(`${name} is copying, \\d of \\d partitions`)
+        new RegExp(`${name} is receiving replicas, \\d of \\d partitions`)
       )
     }
     await ask(world, 'a', 8)
@@ -49,11 +49,14 @@ suite('the health evaluation while replicas move', ({ test }) => {
     try {
       await joined(world, 'c')
       await world.run(COPY_IDLE_MS_MAX / 2)
-      expect.match((await checkAt(world, 'a')).health.summary, /^All is well.* c is copying, 0 of 2 partitions\.$/)
+      expect.match(
+        (await checkAt(world, 'a')).health.summary,
+        /^Healthy.* c is receiving replicas, 0 of 2 partitions\.$/
+      )
       await world.run(COPY_IDLE_MS_MAX)
       expect.is(
         (await checkAt(world, 'a')).health.summary,
-        'No progress for a minute or more: c is copying, 0 of 2 partitions.'
+        'No progress for a minute or more: c is receiving replicas, 0 of 2 partitions.'
       )
     } finally {
       VirtualTransport.prototype.snapshotNext = snapshotNext

@@ -71,7 +71,7 @@ suite('/v1/overview and /v1/health', ({ test }) => {
           answer([0, 1].map((id) => ({ id, master: 'n1', term: 1, arriving: [] })))
         })
       }
-      expect.match((await ask(url, 'GET', '/v1/health')).body, 'All is well: 3 nodes, 2 partitions')
+      expect.match((await ask(url, 'GET', '/v1/health')).body, 'Healthy: 3 nodes, 2 partitions')
     }))
 
   test('skip snapshots for a reader that does not read, and then send it the newest', () =>
@@ -123,7 +123,7 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       const reader = new StreamReader(node.http, {
         authorization: `Bearer ${((await made.json()) as { token: string }).token}`
       })
-      await reader.until('all is well', ({ health }) => health.summary === 'All is well: 1 node, 2 partitions.')
+      await reader.until('the cluster is healthy', ({ health }) => health.summary === 'Healthy: 1 node, 2 partitions.')
       await ask(node.http, 'DELETE', '/v1/tokens?name=t')
       await eventually('the stream has ended', () => reader.isEnded)
       expect.match(reader.text, /event: ended\ndata: .*token/)

@@ -34,7 +34,7 @@ suite('the events that the web UI finds between two overviews', ({ test }) => {
       'the loss of a master',
       FOUR,
       during(FOUR, 'node2'),
-      ['node2 does not answer', 'No master for partition 1 (before: node2)']
+      ['node2 does not respond', 'No master for partition 1 (before: node2)']
     ],
     ['no loss in a hand-over', FOUR, HANDING_OVER, []],
     [
@@ -48,7 +48,7 @@ suite('the events that the web UI finds between two overviews', ({ test }) => {
       'a master whose failure shows after the election has begun',
       HANDING_OVER,
       during(FOUR, 'node2'),
-      ['node2 does not answer', 'No master for partition 1']
+      ['node2 does not respond', 'No master for partition 1']
     ],
     ['a running master that loses its quorum', FOUR, STUCK, ['No master for partition 1 (before: node2)']],
     ['a loss only once', during(FOUR, 'node2'), { ...during(FOUR, 'node2'), health: STUCK.health }, []],
@@ -67,8 +67,8 @@ suite('the events that the web UI finds between two overviews', ({ test }) => {
     ],
     ['a split, and no failover in the renumbered partitions', FOUR, SPLIT, ['Split partition 1: there are now 5']],
     ['a merge', SPLIT, FOUR, ['Merged into partition 1: there are now 4']],
-    ['the beginning of a move', FOUR, COPYING, ['Copying partition 0 to node4']],
-    ['the end of a move', COPYING, MOVED, ['Copied partition 0 to node4', 'node3 gave up partition 0']],
+    ['the beginning of a move', FOUR, COPYING, ['Transferring partition 0 to node4']],
+    ['the end of a move', COPYING, MOVED, ['Copied partition 0 to node4', 'node3 dropped partition 0']],
     ['no move in a partition that has not reported', FOUR, withPartitions(MOVED, () => ({ term: null })), []],
     [
       'a plan before its first step',

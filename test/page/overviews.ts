@@ -36,7 +36,7 @@ export function healthy(nodeCount: number, partitionCount: number): Seen {
   })
   const health = {
     status: 'ok' as const,
-    summary: `All is well: ${nodeCount} nodes, ${partitionCount} partitions; any 1 node may fail.`,
+    summary: `Healthy: ${nodeCount} nodes, ${partitionCount} partitions; any 1 node may fail.`,
     findings: []
   }
   return {

@@ -75,7 +75,7 @@ suite('the budgets of a memory limit', ({ test }) => {
     for (const limit of LIMITS) {
       const budgets = budgetsOf(limit)
       expect.ok(budgets.bodiesBytesMax >= setBodyBytesMax('json'), 'its body fits')
-      expect.ok(budgets.answersBytesMax >= setBodyBytesMax('json'), 'its answer fits')
+      expect.ok(budgets.answersBytesMax >= setBodyBytesMax('json'), 'its response fits')
       expect.ok(
         budgets.sendQueueBytesMax >= budgets.inflightBytesMax + LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
         'replication does not overflow its queue'

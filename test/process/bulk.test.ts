@@ -61,7 +61,7 @@ const percentile = (values: readonly number[], share: number): number => {
 }
 
 const describe = (waited: readonly number[]): string =>
-  `${waited.length} answers, before them p50 ${Math.round(percentile(waited, 0.5) / 1000)}, p95 ${Math.round(percentile(waited, 0.95) / 1000)} KB of bulk`
+  `${waited.length} responses, before them p50 ${Math.round(percentile(waited, 0.5) / 1000)}, p95 ${Math.round(percentile(waited, 0.95) / 1000)} KB of bulk`
 
 const portOf = (node: TestNode): number => Number(/tcp\/(\d+)/.exec(addressOf(node))?.[1])
 
@@ -127,7 +127,7 @@ class Prober {
   /** Waits for the pending pings. */
   async stop(): Promise<void> {
     clearInterval(this.#timer)
-    await until('every ping is answered', () => this.#sent.size === 0, PATIENCE_MS)
+    await until('every ping gets a response', () => this.#sent.size === 0, PATIENCE_MS)
   }
 
   /** Whether every peer has responded often enough. */

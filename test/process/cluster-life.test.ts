@@ -88,7 +88,7 @@ suite('bootstrap, in real processes', ({ test, after }) => {
       expect.is((await setKey(cluster.at('a'), 'kept', 'before')).status, 200)
       await Promise.all([cluster.node('b').kill(), cluster.node('c').kill()])
       // The master steps down within two election timeouts. Until then the result of a write may be unknown.
-      await eventually('writes are refused', async () => {
+      await eventually('writes are rejected', async () => {
         const answer = await setKey(cluster.at('a'), 'refused', 'x', '?timeout=400')
         return answer.status === 503 && answer.headers['retry-after'] !== undefined && outcomeOf(answer) === 'unchanged'
       })
@@ -230,7 +230,10 @@ suite('cluster.secret', ({ test, after }) => {
       ])
       strangers.push(friend)
       const ready = await friend.listening()
-      await eventually('the node with the secret answers', async () => (await getKey(ready.http, 'probe')).body === 'x')
+      await eventually(
+        'the node with the secret responds',
+        async () => (await getKey(ready.http, 'probe')).body === 'x'
+      )
     },
     { limitMs: 60_000 }
   )

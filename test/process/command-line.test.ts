@@ -30,7 +30,7 @@ const stopLines = (log: string): string[] =>
     .map(({ msg, reason }) => (reason === undefined ? msg : `${msg} (${reason})`))
 
 const STOP_STEPS = [
-  'handing over masterships',
+  'transferring leadership',
   'closing the connections of clients',
   'finishing requests',
   'telling the other members',
@@ -117,7 +117,7 @@ suite('the command line, in real processes', ({ test }) => {
     expect.is(statSync(join(directory, 'identity.key')).mode & 0o777, 0o600)
     expect.match(
       first.err,
-      /"msg":"gokeydb founded a new cluster of one node, with data in \S*data, at http.*gokeydb --help/
+      /"msg":"gokeydb bootstrapped a new cluster of one node, with data in \S*data, at http.*gokeydb --help/
     )
     const second = bare()
     const after = await second.listening()
@@ -132,7 +132,7 @@ suite('the command line, in real processes', ({ test }) => {
     const directory = join(temporaryDirectory(), 'data')
     const first = lone(directory)
     await first.listening()
-    await eventually('the cluster is founded', () => first.err.includes('belongs to a cluster'))
+    await eventually('the cluster is bootstrapped', () => first.err.includes('belongs to a cluster'))
     await first.kill()
     for (const name of readdirSync(directory))
       if (name !== 'identity.key') rmSync(join(directory, name), { recursive: true })
@@ -207,7 +207,7 @@ suite('the command line, in real processes', ({ test }) => {
     const socket = connect(Number(port), '127.0.0.1')
     socket.on('error', () => {})
     socket.write('POST /set HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\nkey=a')
-    await eventually('the node answers', async () => (await ask(http, 'GET', '/livez')).status === 200)
+    await eventually('the node responds', async () => (await ask(http, 'GET', '/livez')).status === 200)
     node.signal('SIGTERM')
     await eventually(
       'it is stopping',

@@ -58,7 +58,7 @@ suite('nodes that leave when they are stopped, in real processes', ({ test, afte
         expect.is((await setKey(at('a'), key, `value of ${key}`, '?timeout=20000')).status, 200)
       })
       await eventually(
-        'the fourth holds copies',
+        'the fourth holds replicas',
         async () => ((await json(at('d'), '/status')) as { partitions: { replicas: number } }).partitions.replicas > 0,
         60_000
       )

@@ -47,7 +47,7 @@ async function declareLost(terminal: Terminal, name: string): Promise<void> {
 const logOf = ({ directory }: Terminal, name: string): string => readFileSync(join(directory, `${name}.log`), 'utf8')
 
 const flows: Readonly<Record<string, () => Promise<void>>> = {
-  'one of three nodes is lost for good: it is declared lost before its successor starts, and another time only afterwards':
+  'one of three nodes is permanently lost: it is declared lost before its successor starts, and another time only afterwards':
     async () => {
       const terminal = await practise()
       await terminal.follow(loseC, check, replace, isWhole, ...page.steps('Verify the recovery'), loseC)
@@ -84,11 +84,11 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     await terminal.follow(copy, start, isStarted, ...drill)
     await terminal.type('curl -X POST http://127.0.0.1:8092/set -d "key=mykey&value=drilled"')
     expect.match(await terminal.type('curl http://127.0.0.1:8082/get?key=mykey'), /^myvalue$/m)
-    for (const name of 'abc') expect.not.match(logOf(terminal, name), /second process|refused a peer/)
+    for (const name of 'abc') expect.not.match(logOf(terminal, name), /second process|rejected a peer/)
     await terminal.close()
   },
 
-  'the file places the copies': async () => {
+  'the file places the replicas': async () => {
     const terminal = await open()
     writeFileSync(join(terminal.directory, 'config.yaml'), terminal.here(FILE))
     const [successor] = page.steps('With static placement') as [Step]
@@ -112,7 +112,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     await terminal.close()
   },
 
-  'two of three nodes are lost for good at the same time, and are replaced': async () => {
+  'two of three nodes are permanently lost at the same time, and are replaced': async () => {
     const terminal = await practise()
     for (const name of 'bc') await terminal.type(as(name, loseC.commands))
     await terminal.follow(...page.steps('Forced recovery'))
@@ -128,7 +128,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     await terminal.follow(
       {
         ...isStarted,
-        prints: 'no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies'
+        prints: 'no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 replicas'
       },
       set
     )
@@ -138,7 +138,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     await terminal.follow({
       ...isStarted,
       prints:
-        'b alive …\n…\nno node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies'
+        'b alive …\n…\nno node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 replicas'
     })
     if (smallDisk === undefined) process.stdout.write('no disk is filled: this test may not mount one\n')
     else {

@@ -197,7 +197,7 @@ export function ask(
     )
     sent.on('error', reject)
     sent.on('timeout', () => {
-      sent.destroy(new Error('no answer within 60 s'))
+      sent.destroy(new Error('no response within 60 s'))
     })
     sent.end(form)
   })

@@ -118,7 +118,7 @@ suite('nodes that joined by multiaddr alone, in real processes', ({ test, after 
       const farewell = new NodeProcess(['leave', cluster.at('b').replace('http://', ''), '-node=a'])
       expect.equal(await farewell.exited, { code: 0, signal: null }, farewell.err + farewell.out)
       await eventually(
-        'the newcomers hold replicas',
+        'the new nodes hold replicas',
         async () => (await cluster.held('d')) > 0 && (await cluster.held('e')) > 0,
         60_000
       )

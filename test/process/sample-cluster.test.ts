@@ -127,7 +127,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
       )
     })
     await eventually(
-      'all members have answered',
+      'all members have responded',
       async () =>
         (await gokeydb('members')).match(/ alive +\S+ +\d+\.\d+\.\S+ +yes +[\d.]+ \w*B /g)?.length === NAMES.length
     )

@@ -152,7 +152,7 @@ suite('A small disk', ({ test, afterEach }) => {
     const freeSpace = async (): Promise<string> =>
       ((await json(smallHttp, '/status')) as { storage: { freeSpace: string } }).storage.freeSpace
     await eventually(
-      'all three have copies of everything',
+      'all three have replicas of everything',
       async () => ((await json(http, '/status')) as { failureTolerance: number }).failureTolerance === 1,
       60_000
     )

@@ -167,7 +167,7 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
         ])
         const isLeft = left.status === 200
         const isRight = right.status === 200
-        expect.ok(isLeft !== isRight, `one half has a majority for ${key}, the other refuses: ${isLeft} ${isRight}`)
+        expect.ok(isLeft !== isRight, `one half has a majority for ${key}, the other rejects it: ${isLeft} ${isRight}`)
         if (isLeft) leftKey = key
         else rightKey = key
       })
@@ -196,7 +196,7 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
       await eventually('all nodes see each other', () => cluster.see(NAMES, NAMES, /^$/), 60_000)
       await each(NAMES, 8, async (name) => {
         await eventually(
-          `${name} answers for both`,
+          `${name} serves both`,
           async () =>
             (await getKey(cluster.at(name), leftKey)).body === 'left' &&
             (await getKey(cluster.at(name), rightKey)).body === 'right'

@@ -56,8 +56,8 @@ suite('damaged bytes', ({ test, before }) => {
           const [once, again] = codec.again(mutant)
           if (!once.equals(again)) expect.unreachable(where())
         }
-        expect.ok(refused > mutants / 10, `only ${refused} of ${mutants} were refused`)
-        expect.ok(refused < mutants * 0.99, `${refused} of ${mutants} were refused: the bases are not legal`)
+        expect.ok(refused > mutants / 10, `only ${refused} of ${mutants} were rejected`)
+        expect.ok(refused < mutants * 0.99, `${refused} of ${mutants} were rejected: the bases are not legal`)
         expect.ok(slowestMs < 20_000, `the slowest took ${slowestMs} ms`)
       },
       { limitMs: 300_000 }

@@ -50,7 +50,7 @@ const CASES: ReadonlyArray<readonly [string, Verdict, readonly RegisterOperation
     'ok',
     [set('1', 0, Infinity), missing(5, 6), set('2', 7, 8), get('1', 9, 10)]
   ],
-  ['an unanswered get', 'ok', [get('never', 0, Infinity)]],
+  ['a pending get', 'ok', [get('never', 0, Infinity)]],
   ['a deleted key', 'ok', [set('1', 0, 1), del(2, 3), missing(4, 5)]],
   ['an unknown delete that was seen', 'ok', [set('1', 0, 1), del(2, Infinity), get('1', 4, 5), missing(6, 7)]],
   ['an operation that begins when another one ends', 'ok', [set('1', 0, 5), missing(5, 6)]],

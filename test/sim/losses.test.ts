@@ -57,7 +57,7 @@ suite('machines that are permanently lost', ({ test }) => {
     const { notes } = await outcome(
       'tuning: {replace-after: 1h}\nduration: 4s\nexpect: {heals: false}\nsteps:\n  - {at: 1s, lose: node2}\n  - {at: 2s, lose: node3}\n  - {at: 3s, start-all: }\n'
     )
-    expect.equal(notes, ['node2 is lost for good', 'start all'])
+    expect.equal(notes, ['node2 is permanently lost', 'start all'])
   })
 
   test(
@@ -76,7 +76,7 @@ suite('machines that are permanently lost', ({ test }) => {
       const others = world.running().filter(({ driver }) => driver?.partitions()[0]?.role !== 'none')
       expect.ok(
         others.every((other) => !canSpare({ world, observer }, other)),
-        'of two copies with three votes none can be lost'
+        'of two replicas with three votes none can be lost'
       )
       expect.ok(
         await world.until(() => weakness({ world, observer }, 3, isThere) === undefined, 60_000),
@@ -99,7 +99,7 @@ suite('machines that are permanently lost', ({ test }) => {
     commands.leave('b', node)
     expect.is(
       commands.problem([world.node('c')]),
-      '"leave b" through a was answered "done": by the map of c, b is still a member, and is not leaving'
+      '"leave b" through a returned "done": by the map of c, b is still a member, and is not leaving'
     )
   })
 

@@ -57,7 +57,7 @@ suite('connections of the virtual network', ({ test }) => {
       failure(() => {
         a.transport.dial(B)
       }),
-      'no answer within 2000 ms false',
+      'no response within 2000 ms false',
       'a cut hides that the process has ended'
     )
     bench.network.heal()
@@ -91,7 +91,7 @@ suite('connections of the virtual network', ({ test }) => {
         a.transport.dial(B)
       }),
       'peer-connected',
-      'a repeated dial is answered again'
+      'a repeated dial gets its own result'
     )
   })
 
@@ -128,7 +128,7 @@ suite('connections of the virtual network', ({ test }) => {
     const { bench, a, b } = pair({ delayUs: 1000, jitterUs: 0 })
     const c = bench.host('c')
     connect(bench, a, c)
-    a.send('b', 'under way')
+    a.send('b', 'in flight')
     bench.run(500)
     for (const [from, to] of [
       [A, B],
@@ -168,7 +168,7 @@ suite('connections of the virtual network', ({ test }) => {
     const { bench, a, b } = pair()
     a.send('b', 'goodbye')
     a.transport.hangUp(peerOf('b'))
-    expect.equal(a.told, [], 'the answer never comes during the call')
+    expect.equal(a.told, [], 'the result never comes during the call')
     expect.ok(a.transport.isConnected(peerOf('b')))
     bench.run(100_000)
     expect.equal(b.texts, ['goodbye'])

@@ -90,7 +90,7 @@ suite('snapshot streams of the virtual network', ({ test }) => {
       b.transport.snapshotClose(opened.stream, 'too many')
     }
     await bench.runSettling(10_000)
-    expect.equal(sent, { errors: ['the receiver gave up: too many'], closed: 1 })
+    expect.equal(sent, { errors: ['the receiver aborted: too many'], closed: 1 })
     bench.network.reset(A, B)
     await bench.runSettling(10_000)
     expect.equal(

@@ -495,7 +495,7 @@ suite('describeFrame', ({ test }) => {
           campaign(4, 7, 3, true)
         ])
       ),
-      'append p0 t3 prev 5/3 commit 5 round 1 2 entries; append p0 t3 prev 7/3 commit 5 round 1 heartbeat; append-reply p0 t3 accepted 7 round 1; append-reply p0 t3 refused, try 4/0 round 1; vote-reply p0 t2 granted; pre-vote-request p0 t4 last 7/3'
+      'append p0 t3 prev 5/3 commit 5 round 1 2 entries; append p0 t3 prev 7/3 commit 5 round 1 heartbeat; append-reply p0 t3 accepted 7 round 1; append-reply p0 t3 rejected, try 4/0 round 1; vote-reply p0 t2 granted; pre-vote-request p0 t4 last 7/3'
     )
     expect.is(
       describeFrame(

@@ -489,7 +489,7 @@ suite('the report page', ({ test }) => {
     expect.match(header, /last<\/span> <b>no-crash/)
     expect.match(header, 'npm run sim -- --scenario &#39;sim/scenarios/a scenario.yaml&#39; --seed 7')
     expect.match(renderReport(EMPTY, 'gokeydb sim --again'), 'gokeydb sim --again')
-    expect.match(renderReport(EMPTY), 'every promise kept')
+    expect.match(renderReport(EMPTY), 'no invariant violated')
   })
 
   test('quotes the command for a shell', () => {

@@ -51,7 +51,7 @@ const WRONG: ReadonlyArray<{
     name: 'a wrong type',
     text: 'nodes: [3]',
     at: '1:8',
-    says: 'nodes must be a whole number from 1 to 16, found a list of 1'
+    says: 'nodes must be an integer from 1 to 16, found a list of 1'
   },
   { name: 'too many nodes', text: 'nodes: 17', at: '1:8', says: 'from 1 to 16, found "17"' },
   { name: 'more nodes than a partition has replicas', text: 'nodes: 8', at: '1:1', says: '8 nodes need groups' },
@@ -68,7 +68,12 @@ const WRONG: ReadonlyArray<{
     at: '1:11',
     says: 'one of the units us, ms, s, min and h'
   },
-  { name: 'a fraction of a microsecond', text: 'duration: 0.5us', at: '1:11', says: 'whole microseconds' },
+  {
+    name: 'a fraction of a microsecond',
+    text: 'duration: 0.5us',
+    at: '1:11',
+    says: 'an integer number of microseconds'
+  },
   { name: 'a duration that ends before it begins', text: 'duration: 0s', at: '1:11', says: 'longer than 0' },
   { name: 'a range the wrong way round', text: 'disk: 4ms..1ms', at: '1:7', says: 'begin with the shorter one' },
   {
@@ -105,26 +110,26 @@ const WRONG: ReadonlyArray<{
   },
   { name: 'a late node twice', text: 'nodes: 6\nlate: [node3, node3]', at: '2:1', says: 'late names node3 twice' },
   {
-    name: 'a late founder',
+    name: 'a late bootstrap member',
     text: 'nodes: 4\nlate: [node1]',
     at: '2:1',
-    says: 'node1 founds the cluster and cannot be late'
+    says: 'node1 bootstraps the cluster and cannot be late'
   },
   {
-    name: 'too many late nodes to found the cluster',
+    name: 'too many late nodes to bootstrap the cluster',
     text: 'nodes: 5\nlate: [node4, node5]',
     at: '2:1',
     says: 'of 5 nodes at most 1 may be late'
   },
   { name: 'a late node if all are needed', text: 'late: [node3]', at: '1:1', says: 'of 3 nodes none may be late' },
   {
-    name: 'tuning that the node refuses',
+    name: 'tuning that the node rejects',
     text: 'tuning: {heartbeat: 900ms}',
     at: '1:1',
     says: 'at least two heartbeats'
   },
   {
-    name: 'probes that the node refuses',
+    name: 'probes that the node rejects',
     text: 'tuning: {probe-interval: 200ms}',
     at: '1:1',
     says: 'probeIntervalMs must exceed'
@@ -179,7 +184,7 @@ const WRONG: ReadonlyArray<{
     name: 'an unknown partition',
     text: 'steps:\n  - on: won\n    partition: 1\n    heal:',
     at: '3:16',
-    says: 'a whole number from 0 to 0, found "1"'
+    says: 'an integer from 0 to 0, found "1"'
   },
   {
     name: 'an unknown node',
@@ -444,7 +449,7 @@ suite('hostile scenario files', ({ test }) => {
     const keys = Array.from({ length: 8_000 }, (_, i) => `k${i}:`).join('\n')
     const problems = problemsOf(keys)
     expect.is(problems.length, 101)
-    expect.match(problems.at(-1) ?? '', 'and 7900 more problems')
+    expect.match(problems.at(-1) ?? '', 'and 7900 more errors')
     problemsOf(`a: &a x\nb: [${'*a,'.repeat(20_000)}]`)
   })
 
@@ -499,7 +504,7 @@ suite('hostile scenario files', ({ test }) => {
         throw new Error(`round ${i}: ${String(error)}\n${text}`, { cause: error })
       }
       if ('problems' in result) {
-        expect.ok(result.problems.length > 0, `round ${i}: neither read nor refused\n${text}`)
+        expect.ok(result.problems.length > 0, `round ${i}: neither read nor rejected\n${text}`)
         for (const { line, column } of result.problems)
           expect.ok(line >= 1 && column >= 1, `round ${i}: ${line}:${column}`)
       } else expect.equal(read(writeScenario(result.scenario)), result.scenario, `round ${i}`)

@@ -10,8 +10,8 @@ suite('the description of a linearizability violation', ({ test }) => {
     history.call({ ...request, kind: 'set', value: 'v1' }, 1500)
     history.call({ ...request, kind: 'get', value: undefined }, 2000)
     history.answered(1, { kind: 'value', value: Buffer.from('v1'), revision: 1 as never, ageMsMax: 0 }, 2500)
-    expect.is(history.text(0), '#0 set k "v1" through node2 at 1.5 ms, answered open')
-    expect.is(history.text(1), '#1 get k through node2 at 2 ms, answered ok "v1"')
+    expect.is(history.text(0), '#0 set k "v1" through node2 at 1.5 ms, returned open')
+    expect.is(history.text(1), '#1 get k through node2 at 2 ms, returned ok "v1"')
   })
 
   test(
@@ -35,7 +35,7 @@ suite('the description of a linearizability violation', ({ test }) => {
       const { violations } = await runScenario(read.scenario, { seed: 'lying' })
       const broken = violations.find(({ invariant }) => invariant === 'linearizability')
       expect.ok(
-        /no order explains #\d+ get k through node\d at [\d.]+ ms, answered missing$/.test(broken?.text ?? ''),
+        /no order explains #\d+ get k through node\d at [\d.]+ ms, returned missing$/.test(broken?.text ?? ''),
         broken?.text
       )
     },

@@ -110,7 +110,7 @@ export class JoinedNodes {
     const { names } = this
     const copies = partitions * Math.min(3, names.length)
     await eventually(
-      `${copies} copies are spread over ${names.length} nodes`,
+      `${copies} replicas are spread over ${names.length} nodes`,
       async () => {
         const held = await Promise.all(names.map((name) => this.#heldBy(name)))
         const isEven = held.every(
@@ -121,7 +121,7 @@ export class JoinedNodes {
         const { failureTolerance } = (await json(this.at(names[0] as string), '/status')) as {
           failureTolerance: number
         }
-        if (names.length >= 3 && failureTolerance < 1) throw new Error('some are not whole yet')
+        if (names.length >= 3 && failureTolerance < 1) throw new Error('some are not complete yet')
         return true
       },
       limitMs,

@@ -24,8 +24,8 @@ suite('the reader of HTTP responses', ({ test }) => {
         }
       )
       for (let at = 0; at < bytes.length; at += size) reader.push(bytes.subarray(at, at + size))
-      expect.equal(found, [200, 404, 201, 204, 503], `in pieces of ${size} bytes`)
-      expect.is(text.replace(/;\d /g, '').replaceAll(';', ''), '0 body\r\n\r\nxno', `in pieces of ${size} bytes`)
+      expect.equal(found, [200, 404, 201, 204, 503], `in chunks of ${size} bytes`)
+      expect.is(text.replace(/;\d /g, '').replaceAll(';', ''), '0 body\r\n\r\nxno', `in chunks of ${size} bytes`)
     }
   })
 

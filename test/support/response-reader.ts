@@ -73,7 +73,7 @@ export class ResponseReader {
     if (this.#status < 200) return // an interim response: the final one follows
     const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1]
     if (length === undefined && this.#status !== 204 && this.#status !== 304) {
-      if (!/\r\ntransfer-encoding: *chunked/i.test(head)) throw new Error(`an answer without a length: ${head}`)
+      if (!/\r\ntransfer-encoding: *chunked/i.test(head)) throw new Error(`a response without a length: ${head}`)
       this.#next = 'size'
     } else {
       this.#next = 'end'

@@ -63,7 +63,7 @@ suite('a steady load', ({ test }) => {
         async (other) => {
           const load = new SteadyLoad({ ledger, perSecond: 500, targets: () => [other], refuges: () => [good, other] })
           const begun = (phase = load.begin('all'))
-          await eventually('50 requests were answered', () => begun.latenciesMs.length >= 50)
+          await eventually('50 requests got a response', () => begun.latenciesMs.length >= 50)
           await load.stop()
         }
       )
@@ -100,7 +100,7 @@ suite('a steady load', ({ test }) => {
         while (performance.now() < endMs) {
           /* nothing can be sent meanwhile */
         }
-        await eventually('30 requests were answered', () => phase.latenciesMs.length >= 30)
+        await eventually('30 requests got a response', () => phase.latenciesMs.length >= 30)
         await load.stop()
         expect.ok(Math.max(...phase.latenciesMs) > 250, 'the first one waited longest')
         expect.ok(

@@ -30,7 +30,7 @@ export const accessMutants: readonly Mutant[] = [
     id: 'revoked-peer-not-censored',
     area: 'access',
     about: 'A revoked peer is still sent gossip and the map, like a peer with an invite.',
-    breaks: 'revoked-shut-out: a revoked peer is sent nothing but handshakes and refusals',
+    breaks: 'revoked-shut-out: a revoked peer is sent nothing but handshakes and rejections',
     file: 'src/node/connections/outbox.ts',
     find: 'all.censored(audience.isRevoked(peer))',
     replace: 'all.censored(false)',
@@ -40,7 +40,7 @@ export const accessMutants: readonly Mutant[] = [
   {
     id: 'late-request-adds-token-again',
     area: 'access',
-    about: 'A late copy of the request that added a token adds it again after its revocation.',
+    about: 'A late duplicate of the request that added a token adds it again after its revocation.',
     breaks: 'token-stays-revoked: a revoked token never returns',
     file: 'src/core/cluster-map/token-commands.ts',
     find: 'if (epoch < revokedEpoch)',
@@ -52,7 +52,7 @@ export const accessMutants: readonly Mutant[] = [
   {
     id: 'frames-overtake-a-revocation',
     area: 'access',
-    about: 'A node takes entries and answers from a peer that knows of a revocation which the node itself lacks.',
+    about: 'A node accepts entries and replies from a peer that knows of a revocation which the node itself lacks.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
     file: 'src/node/incoming-frames.ts',
     find: 'if (revokedEpoch <= cluster.epoch) return false',
@@ -64,7 +64,7 @@ export const accessMutants: readonly Mutant[] = [
   {
     id: 'master-trusts-an-outdated-map',
     area: 'access',
-    about: 'A master logs a write that another node has judged by a map from before the revocation.',
+    about: 'A master logs a write that another node has authorized with a map from before the revocation.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
     file: 'src/node/replicas/write-admission.ts',
     find: 'work.epoch < this.#limits.services.revokedEpoch',
@@ -76,7 +76,7 @@ export const accessMutants: readonly Mutant[] = [
   {
     id: 'revocation-not-confirmed',
     area: 'access',
-    about: 'A revocation is answered as soon as the map has it, although a partition may not know of it.',
+    about: 'A revocation is acknowledged as soon as the map has it, although a partition may not know of it.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
     file: 'src/node/coordinator/token-changes.ts',
     find: "needsConfirmation: change.kind === 'revoke'",
@@ -88,7 +88,7 @@ export const accessMutants: readonly Mutant[] = [
   {
     id: 'read-judged-only-at-first',
     area: 'access',
-    about: 'A read is answered although the node has learned of the revocation while the read waited.',
+    about: 'A read is served although the node has learned of the revocation while the read waited.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
     file: 'src/node/requests/gateway.ts',
     find: 'else if (request.write !== undefined || !this.#hasLapsed(request)) this',
@@ -100,7 +100,7 @@ export const accessMutants: readonly Mutant[] = [
   {
     id: 'own-replica-read-judged-only-at-first',
     area: 'access',
-    about: 'The short way for Redis reads does not judge its client again.',
+    about: 'The fast path for Redis reads does not authorize its client again.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
     file: 'src/node/requests/nearby-reads.ts',
     find: 'this.request.requester?.lapse?.() === undefined ? this.values : this.values.fill(undefined)',

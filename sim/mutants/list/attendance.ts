@@ -10,7 +10,7 @@ export const attendanceMutants: readonly Mutant[] = [
     id: 'vote-waits-for-the-lost',
     area: 'map',
     about:
-      "A voter's seat in the system partition that was promised to one member is given to no other, even if that member is lost before it becomes a voter.",
+      "A voter's seat in the system partition that was reserved for one member is given to no other, even if that member is lost before it becomes a voter.",
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/node/coordinator/coordinator.ts',
     find: 'const seated = placement.voters',
@@ -39,7 +39,7 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'useless-copies-stay',
     area: 'map',
-    about: 'A copy on a node that runs is never replaced, even if its disk can no longer be read.',
+    about: 'A replica on a node that runs is never replaced, even if its disk can no longer be read.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/node/coordinator/coordinator.ts',
     find: 'return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true',
@@ -92,7 +92,7 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'who-missed-a-merge-is-believed',
     area: 'scaling',
-    about: 'A replica that missed a merge carries it out later with its own outdated copies of the partitions.',
+    about: 'A replica that missed a merge executes it later with its own outdated replicas of the partitions.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/split-and-merge.ts',
     find: lines('!replica.catchUpWith(command) ||', '      machine.sealed !== command.seal'),
@@ -125,7 +125,7 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'groups-stay-incomplete',
     area: 'scaling',
-    about: 'A node that was missing when a plan ended gets none of the copies that the configuration places on it.',
+    about: 'A node that was missing when a plan ended gets none of the replicas that the configuration places on it.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/node/coordinator/copy-placer.ts',
     find: 'to.length < replicas.length || hasSameReplicas(to, replicas)',
@@ -153,7 +153,7 @@ export const attendanceMutants: readonly Mutant[] = [
     area: 'sessions',
     about:
       "A write that a third node forwards counts as that node's own, but with the number that the original node gave it.",
-    breaks: 'a write is applied once, and answered with its own result',
+    breaks: 'a write is applied once, and returns its own result',
     file: 'src/node/requests/received-requests.ts',
     find: 'peer: origin,',
     replace: 'peer: origin.length > 0 ? from : origin,',

@@ -16,7 +16,7 @@ export const blockMutants: readonly Mutant[] = [
     ...ONCE,
     file: 'src/core/kv/idempotency.ts',
     id: 'block-forgets-its-slot',
-    about: 'A repeated block is applied again.',
+    about: 'A retried block is applied again.',
     find: 'repeatedResult(block, slot.value)',
     replace: 'repeatedResult({ ...block, sequence: Infinity }, slot.value)',
     seedsMax: 40
@@ -25,7 +25,7 @@ export const blockMutants: readonly Mutant[] = [
     ...ONCE,
     file: 'src/core/kv/idempotency.ts',
     id: 'block-outlives-its-slot',
-    about: 'A copy of a block is applied if it comes so late that the record of its slot has expired.',
+    about: 'A duplicate of a block is applied if it comes so late that the record of its slot has expired.',
     find: 'timeMs > block.deadlineMs',
     replace: 'timeMs > block.deadlineMs && timeMs < block.deadlineMs + BLOCK_DEADLINE_MS_MAX',
     seedsMax: 40

@@ -53,7 +53,7 @@ export const commitMutants: readonly Mutant[] = [
     id: 'acknowledges-another-terms-entry',
     area: 'commit',
     about:
-      "A request that waits for an entry is answered with the result of the entry at the same index, even if that is a later master's.",
+      "A request that waits for an entry receives the result of the entry at the same index, even if that is a later master's.",
     breaks: 'an acknowledged write takes effect',
     file: 'src/node/replicas/awaited-results.ts',
     find: lines('const work = this.#byPeer.get(peer)?.get(sequence)', '    if (work?.generation === generation)'),
@@ -85,7 +85,7 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about:
       'A master does not send its commit index: slaves apply nothing, and a new master applies whatever its log has.',
-    breaks: 'replicas converge, and slaves answer reads',
+    breaks: 'replicas converge, and slaves serve reads',
     file: 'src/core/replication/append-sender.ts',
     find: lines('prevTerm,', '      commitIndex,'),
     replace: lines('prevTerm,', '      commitIndex: toLogIndex(0),'),

@@ -57,7 +57,7 @@ export const damageMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'one-hash-is-a-majority',
-    about: 'If all copies of a bucket differ, the first one replaces the others.',
+    about: 'If all replicas of a bucket differ, the first one replaces the others.',
     breaks: 'without a majority nothing is overwritten',
     file: 'src/node/scrub/verdict.ts',
     find: '2 * cast.filter((other) => other === hash).length > voters.length',
@@ -67,7 +67,7 @@ export const damageMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'scrub-repairs-nothing',
-    about: 'The scrubber passes over damaged records without reporting them.',
+    about: 'The scrubber skips damaged records without reporting them.',
     breaks: 'damage is repaired although no client reads it',
     file: 'src/node/scrub/walk.ts',
     find: "    worsen(reading, 'repaired')\n",
@@ -88,7 +88,7 @@ export const damageMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'lost-after-one-answer',
-    about: 'A value counts as lost if the first member that is asked has no good copy.',
+    about: 'A value counts as lost if the first member that is queried has no good copy.',
     breaks: NOT_LOST,
     file: REPAIRS,
     find: 'if (!attempt.isComplete) return this.#hurry(job)',
@@ -108,7 +108,7 @@ export const damageMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'removal-without-verifying',
-    about: 'A master removes a member without making sure that another copy is whole.',
+    about: 'A master removes a member without making sure that another replica is intact.',
     breaks: NOT_LOST,
     file: 'src/node/coordinator/removals.ts',
     find: 'storedBytes === 0) return true',
@@ -130,7 +130,7 @@ export const damageMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'merged-half-deleted-at-once',
-    about: 'A node that has missed a merge and a split deletes the right half before its new copy has arrived.',
+    about: 'A node that has missed a merge and a split deletes the right half before its new replica has arrived.',
     breaks: NOT_LOST,
     file: 'src/node/replicas/split-and-merge.ts',
     find: 'const isKept = absorbing.id !== partition && !wasRemoved',
@@ -153,7 +153,7 @@ export const damageMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'right-half-deleted-with-the-left',
-    about: 'A removed copy that has missed a split is deleted with the keys of a partition that stays on the node.',
+    about: 'A removed replica that has missed a split is deleted with the keys of a partition that stays on the node.',
     breaks: NOT_LOST,
     file: 'src/node/coordinator/reconciler.ts',
     find: 'replicas.retireKeepingOthers(',
@@ -175,7 +175,7 @@ export const damageMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'faulty-copy-counts-as-whole',
-    about: 'A copy with lost or differing values counts towards the tolerance.',
+    about: 'A replica with lost or differing values counts towards the tolerance.',
     breaks: 'the reported tolerance is true',
     file: 'src/node/coordinator/tolerance.ts',
     find: ' && !unusable.includes(member) && !isFaulty(partition, member)',

@@ -52,7 +52,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     id: 'candidate-asks-before-its-vote-is-durable',
     area: 'durability',
-    about: 'A candidate asks for votes in a term that is not on its own disk.',
+    about: 'A candidate requests votes in a term that is not on its own disk.',
     breaks: 'a term is durable before any message of that term is sent',
     file: 'src/core/replication/candidacy.ts',
     find: 'effects.sendAfter(member, {',
@@ -74,7 +74,7 @@ export const durabilityMutants: readonly Mutant[] = [
     id: 'early-echo-acknowledges-what-is-not-flushed',
     area: 'durability',
     about:
-      'The early answer that keeps reads from waiting for the disk also acknowledges entries that are not on the disk yet.',
+      'The early reply that keeps reads from waiting for the disk also acknowledges entries that are not on the disk yet.',
     breaks: 'an acknowledged entry is durable',
     file: 'src/core/replication/following.ts',
     find: 'if (isEchoed) this.#answer(true, true, durableIndex, toTerm(0))',

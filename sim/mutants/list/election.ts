@@ -6,7 +6,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: 'duplicate-vote-counted',
     area: 'election',
-    about: 'A voter that answers twice counts as two voters.',
+    about: 'A voter that replies twice counts as two voters.',
     breaks: 'one master per partition and term',
     file: 'src/core/replication/candidacy.ts',
     find: 'if (!this.#answers.has(from)) this.#answers.set(from, granted)',
@@ -70,7 +70,7 @@ export const electionMutants: readonly Mutant[] = [
     id: 'elections-refused-by-nobody',
     area: 'election',
     about: "Voters take part in an election although they receive their master's heartbeats.",
-    breaks: 'a node that was cut off from the network does not depose the master when it reconnects',
+    breaks: 'a node that was isolated from the network does not depose the master when it reconnects',
     file: 'src/core/replication/receive.ts',
     find: "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader) return false",
     replace:
@@ -113,7 +113,7 @@ export const electionMutants: readonly Mutant[] = [
     id: 'rests-on-the-silent',
     area: 'election',
     about: "An idle partition starts no election although its master's node has stopped sending heartbeats.",
-    breaks: 'a master that is paused or cut off is replaced, even in an idle cluster',
+    breaks: 'a master that is paused or isolated is replaced, even in an idle cluster',
     file: 'src/core/replication/node-liveness.ts',
     find: 'if (nowMs >= link.heardMs + this.#silenceMsMax) this.disconnected(member)',
     replace: 'if (nowMs >= link.heardMs + this.#silenceMsMax && nowMs < 0) this.disconnected(member)',

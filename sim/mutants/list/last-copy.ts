@@ -8,7 +8,7 @@ const mutant = (id: string, scenario: string, about: string, file: string, find:
   scenarioKind: 'damage',
   seedsMax: 40,
   about,
-  breaks: 'a copy is never deleted while it has the last good copy of a value',
+  breaks: 'a replica is never deleted while it has the last good copy of a value',
   file: `src/node/${file}.ts`,
   find,
   replace
@@ -21,7 +21,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'removal-without-a-whole-copy',
     'last-copy-is-removed',
-    'A master removes a member although no new copy was written, and without reading its own.',
+    'A master removes a member although no new replica was written, and without reading its own.',
     'coordinator/removals',
     '(hasNewCopy && repairs',
     '(hasNewCopy || repairs'
@@ -29,7 +29,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'removal-after-an-old-verification',
     'last-copy-is-removed-next',
-    'A master removes a member because it verified its own copy before that removal became due.',
+    'A master removes a member because it verified its own replica before that removal became due.',
     'snapshots/verified-copies',
     'last.isOutdated = true',
     'last.isOutdated = false'
@@ -37,7 +37,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'returning-member-counts-as-new',
     'last-copy-and-a-returning-member',
-    'A master takes the old copy of a member that returns to the group for a new one.',
+    'A master takes the old replica of a member that returns to the group for a new one.',
     'coordinator/removals',
     'this.#verified.hasSent(replica, each.member)',
     'each.member !== member'
@@ -74,7 +74,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'damaged-log-removed-at-once',
     'last-copy-has-a-damaged-log',
-    'A master removes a replica with a damaged log without reading its own copy.',
+    'A master removes a replica with a damaged log without reading its own replica.',
     'coordinator/removals',
     'if (leaver.hasLostLog) return this.#verified.ensure(replica)',
     'if (leaver.hasLostLog) return true'
@@ -82,7 +82,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'replaced-in-place-unverified',
     'last-copy-on-a-full-disk',
-    'A replica deletes its old copy to make space for a snapshot whose sender has not read its own.',
+    'A replica deletes its old replica to make space for a snapshot whose sender has not read its own.',
     'snapshots/snapshot-receiver',
     'header.isVerified !== true &&',
     'header.isVerified === false &&'
@@ -90,7 +90,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'half-placed-elsewhere-deleted',
     'last-copy-in-a-half-placed-elsewhere',
-    'A copy that has missed a split keeps only the halves that the map places on its node.',
+    'A replica that has missed a split keeps only the halves that the map places on its node.',
     'replicas/split-and-merge',
     '      .toReversed()',
     '      .filter(({ replicas }) => replicas.some((member) => member === this.#parts.replicas.self))\n      .toReversed()'
@@ -98,7 +98,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'half-deleted-for-space',
     'last-copy-of-a-half-on-a-full-disk',
-    'A copy that has missed a split is deleted whole, to make space for a snapshot of its left half.',
+    'A replica that has missed a split is deleted entirely, to make space for a snapshot of its left half.',
     'snapshots/snapshot-receiver',
     'keepSplitOff(replica, slice.range.last, storedKeys)',
     "keepSplitOff(replica, slice.range.last, 'none')"
@@ -106,7 +106,7 @@ export const lastCopyMutants: readonly Mutant[] = [
   mutant(
     'remains-count-as-nothing',
     'last-copy-of-a-half-has-a-damaged-log',
-    'A copy with a damaged log is deleted with the keys of a split that it has missed.',
+    'A replica with a damaged log is deleted with the keys of a split that it has missed.',
     'replicas/replica',
     "return this.#isBlank && !this.isDamaged ? 'none'",
     "return this.#isBlank || this.isDamaged ? 'none'"

@@ -41,7 +41,7 @@ export const leaseMutants: readonly Mutant[] = [
     id: 'lease-counts-from-the-answer',
     area: 'leases',
     about:
-      'A lease counts from the arrival of the promises, not from the start of the heartbeat round that they answer.',
+      'A lease counts from the arrival of the promises, not from the start of the heartbeat round that they acknowledge.',
     breaks: 'linearizable reads',
     file: 'src/core/replication/leadership.ts',
     find: 'beganMs + leaseMsOf(reply.promiseMs, options)',

@@ -8,7 +8,7 @@ export const mapMutants: readonly Mutant[] = [
   {
     id: 'every-named-node-founds',
     area: 'map',
-    about: 'Every node that the configuration names founds a cluster of its own.',
+    about: 'Every node that the configuration names bootstraps a cluster of its own.',
     breaks: 'one configuration is one cluster',
     file: 'src/core/cluster-map/founding.ts',
     find: "return at({ kind: 'waiting' })",
@@ -19,8 +19,8 @@ export const mapMutants: readonly Mutant[] = [
   {
     id: 'founds-with-a-minority',
     area: 'map',
-    about: 'The first-listed node founds the cluster alone, without the agreement of the others.',
-    breaks: 'a node that founded the cluster and then lost its disk does not start a second cluster',
+    about: 'The first-listed node bootstraps the cluster alone, without the agreement of the others.',
+    breaks: 'a node that bootstrapped the cluster and then lost its disk does not start a second cluster',
     file: 'src/core/cluster-map/founding.ts',
     find: 'if (isAlone) return foundAlone(setup, record)',
     replace: 'if (names.length >= 1) return foundAlone(setup, record)',
@@ -93,7 +93,7 @@ export const mapMutants: readonly Mutant[] = [
   {
     id: 'nobody-asks-to-be-admitted',
     area: 'map',
-    about: 'A node that is missing in the map does not ask the coordinator to admit it.',
+    about: 'A node that is missing in the map does not request admission from the coordinator.',
     breaks: 'a node that starts late becomes a member',
     file: 'src/node/cluster/own-admission.ts',
     find: 'if (this.#cluster.isAccepted(peer))',

@@ -19,7 +19,7 @@ export const membershipMutants: readonly Mutant[] = [
   {
     id: 'incarnation-not-compared',
     area: 'membership',
-    about: 'A refutation does not override the suspicion that it answers.',
+    about: 'A refutation does not override the suspicion that it refutes.',
     breaks: 'after healing all nodes consider each other alive',
     file: 'src/core/membership/precedence.ts',
     find: 'return a.generation - b.generation || a.incarnation - b.incarnation || ',
@@ -52,8 +52,8 @@ export const membershipMutants: readonly Mutant[] = [
   {
     id: 'answers-to-probes-ignored',
     area: 'membership',
-    about: 'Answers to probes are ignored: all members are suspected all the time.',
-    breaks: 'no member that answers is declared dead',
+    about: 'Probe acks are ignored: all members are suspected all the time.',
+    breaks: 'no member that responds is declared dead',
     file: 'src/core/membership/detector.ts',
     find: lines('this.#probes.delete(sequence)', '    this.#health.improve()'),
     replace: 'this.#health.improve()',

@@ -13,7 +13,7 @@ export const nameMutants: readonly Mutant[] = [
   {
     ...common,
     id: 'stale-answer-kept',
-    about: 'Once a name has given addresses, its later answers are ignored.',
+    about: 'Once a name has resolved to addresses, later DNS responses are ignored.',
     breaks: 'a cluster comes back after all its addresses have changed',
     find: 'asked.multiaddrs = [',
     replace: 'if (asked.multiaddrs.length === 0) asked.multiaddrs = ['

@@ -113,7 +113,7 @@ export const programMutants: readonly Mutant[] = [
   {
     ...WOKEN,
     id: 'blocked-command-polls',
-    about: 'A blocked command asks again twice a second.',
+    about: 'A blocked command polls twice a second.',
     file: 'src/node/operations/blocked-commands.ts',
     find: 'Math.min(WAIT_MS_MAX, ',
     replace: 'Math.min(WAIT_MS_MAX, 500, '
@@ -161,7 +161,7 @@ export const programMutants: readonly Mutant[] = [
   {
     ...LISTED,
     id: 'listing-misses-own-writes',
-    about: 'A script uses its listing without the keys that its own wave has written.',
+    about: 'A script uses its listing without the keys that its own program batch has written.',
     find: '[...applied, ...keys.writtenKeys]',
     replace: '[...applied]'
   },

@@ -10,7 +10,7 @@ export const pubSubMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'subscribe-does-not-wait',
-    about: 'SUBSCRIBE is answered when the other nodes have confirmed the change before it.',
+    about: 'SUBSCRIBE is acknowledged when the other nodes have confirmed the change before it.',
     breaks: PROMISE,
     file: 'src/node/pubsub/pubsub.ts',
     find: 'this.links.isConfirmed(version)',
@@ -38,7 +38,7 @@ export const pubSubMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'guests-not-passed-on',
-    about: 'A member does not pass frames on between members without copies.',
+    about: 'A member does not forward frames between members without replicas.',
     breaks: PROMISE,
     file: 'src/node/pubsub/links.ts',
     find: 'if (passed.length <= PUBSUB_FRAME_SIZE_BYTES_MAX)',
@@ -103,8 +103,8 @@ export const pubSubMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'subscribe-waits-for-the-silent',
-    about: 'SUBSCRIBE waits for 3 s for a node that does not answer.',
-    breaks: 'SUBSCRIBE is answered within 2 s',
+    about: 'SUBSCRIBE waits for 3 s for a node that does not respond.',
+    breaks: 'SUBSCRIBE is acknowledged within 2 s',
     file: 'src/node/pubsub/pubsub.ts',
     find: 'const CONFIRM_MS_MAX = 2000',
     replace: 'const CONFIRM_MS_MAX = 3000',
@@ -134,7 +134,7 @@ export const pubSubMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'no-gap-after-a-restart',
-    about: 'Subscribers are not told when a node returns that was cut off, has published, and has crashed.',
+    about: 'Subscribers are not told when a node returns that was isolated, has published, and has crashed.',
     breaks: GAP,
     file: 'src/node/pubsub/outage-tracker.ts',
     find: "this.#gaps.reportAll(outage.isLocal && wasRunning ? 'local' : 'remote')",

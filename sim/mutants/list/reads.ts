@@ -21,7 +21,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'reads-from-local-state-of-a-leader',
     area: 'reads',
-    about: 'A master answers reads from its applied state, whether or not it still is the master.',
+    about: 'A master serves reads from its applied state, whether or not it still is the master.',
     breaks: 'linearizable reads',
     file: 'src/core/replication/group.ts',
     find: "else if (role.role === 'leader') role.read(id)",
@@ -32,7 +32,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'slave-reads-local-applied',
     area: 'reads',
-    about: 'A slave answers linearizable reads from its own applied state.',
+    about: 'A slave serves linearizable reads from its own applied state.',
     breaks: 'linearizable reads',
     file: 'src/core/replication/group.ts',
     find: 'else if (role.leader !== undefined) this.#roles.forwarded.add(id)',
@@ -52,7 +52,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'no-quorum-round',
     area: 'reads',
-    about: 'A master does not confirm that it still is the master: reads wait for no answers from a majority.',
+    about: 'A master does not confirm that it still is the master: reads wait for no replies from a majority.',
     breaks: 'linearizable reads',
     file: 'src/core/replication/leadership.ts',
     find: 'voters.quorumValue(this.#roundOf)',
@@ -63,7 +63,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'one-echo-confirms',
     area: 'reads',
-    about: "A single slave's answer confirms a read, even if there are four slaves.",
+    about: "A single slave's reply confirms a read, even if there are four slaves.",
     breaks: 'linearizable reads',
     file: 'src/core/replication/leadership.ts',
     find: 'voters.quorumValue(this.#roundOf)',
@@ -142,7 +142,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'reads-do-not-wait-to-be-applied',
     area: 'reads',
-    about: 'A read is answered as soon as its read index is known, before the entries up to it are applied.',
+    about: 'A read is served as soon as its read index is known, before the entries up to it are applied.',
     breaks: 'linearizable reads',
     file: 'src/core/replication/confirmed-reads.ts',
     find: 'if (index > appliedIndex) return true',
@@ -152,7 +152,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'read-answered-before-apply',
     area: 'reads',
-    about: 'Reads are answered before the entries that were committed in the same turn are applied.',
+    about: 'Reads are served before the entries that were committed in the same turn are applied.',
     breaks: 'linearizable reads',
     file: 'src/node/replicas/replica.ts',
     find: lines(

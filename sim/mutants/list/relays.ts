@@ -8,7 +8,7 @@ export const relayMutants: readonly Mutant[] = [
     id: 'reserves-only-when-relayed',
     area: 'routing',
     about: 'A node makes reservations only once it has a relayed connection, so the first one never comes about.',
-    breaks: 'all copies are current behind NAT',
+    breaks: 'all replicas are current behind NAT',
     file: ROUTES,
     find: 'if (isAnyOutOfReach || relayed.length > 0)',
     replace: 'if (relayed.length > 0)',

@@ -9,7 +9,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'unknown-reported-as-unchanged',
     area: 'routing',
-    about: 'A write that may be in a log is answered as "unchanged" when it times out.',
+    about: 'A write that may be in a log is reported as "unchanged" when it times out.',
     breaks: 'a client is never told a wrong outcome',
     file: 'src/node/requests/gateway.ts',
     find: "} else if (uncertain || stage !== 'idle') {",
@@ -20,7 +20,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'lost-mastership-is-certain',
     area: 'routing',
-    about: 'A write whose master was deposed is answered as "unchanged".',
+    about: 'A write whose master was deposed is reported as "unchanged".',
     breaks: 'a client is never told a wrong outcome',
     file: 'src/node/requests/gateway.ts',
     find: 'if (isWrite) request.uncertain = true',
@@ -31,7 +31,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'lost-connection-is-certain',
     area: 'routing',
-    about: 'A forwarded write whose connection broke is answered as "unchanged".',
+    about: 'A forwarded write whose connection broke is reported as "unchanged".',
     breaks: 'a client is never told a wrong outcome',
     file: 'src/node/requests/gateway.ts',
     find: lines('this.#missed(request.target)', '    request.uncertain = true'),
@@ -117,7 +117,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'read-of-an-unknown-time',
     area: 'routing',
-    about: 'A read that was not confirmed before its deadline is answered from the local state.',
+    about: 'A read that was not confirmed before its deadline is served from the local state.',
     breaks: 'linearizable reads',
     file: 'src/node/replicas/request-queue.ts',
     find: "work.settle(failed('read_timeout', 'the master confirmed no read index in time'))",
@@ -127,7 +127,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'waiting-for-a-dial-is-certain',
     area: 'routing',
-    about: 'A write that waits for a connection at its deadline is answered as "unchanged", although it is sent later.',
+    about: 'A write that waits for a connection at its deadline is reported as "unchanged", although it is sent later.',
     breaks: 'linearizability',
     file: 'src/node/requests/gateway.ts',
     find: "uncertain || stage !== 'idle'",
@@ -138,7 +138,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'timed-out-reads-stay',
     area: 'routing',
-    about: 'Reads that were not confirmed before their deadline are answered, but never removed from memory.',
+    about: 'Reads that were not confirmed before their deadline get a response, but never removed from memory.',
     breaks: 'an idle node keeps no data of finished requests',
     file: 'src/node/replicas/request-queue.ts',
     find: 'if (pending.reads.length === 0) this.#takeReads(pending.id)',
@@ -158,7 +158,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'replaced-write-is-dropped',
     area: 'routing',
-    about: 'A forwarded write that is sent again replaces the earlier request, which then never gets an answer.',
+    about: 'A forwarded write that is sent again replaces the earlier request, which then never gets a response.',
     breaks: 'an idle node keeps no data of finished requests',
     file: 'src/node/replicas/awaited-results.ts',
     find: 'earlier?.settle(ASKED_AGAIN)',

@@ -10,7 +10,7 @@ export const scalingMutants: readonly Mutant[] = [
     id: 'right-half-without-sessions',
     area: 'scaling',
     about: 'The right half of a split does not know which commands were applied before the split.',
-    breaks: 'a write asked again is applied once',
+    breaks: 'a retried write is applied once',
     file: 'src/core/kv/state.ts',
     find: 'sessions: [...this.#sessions.values()].map((session) => session.clone())',
     replace: 'sessions: []',
@@ -58,7 +58,7 @@ export const scalingMutants: readonly Mutant[] = [
     id: 'sealed-partition-answers-reads',
     area: 'scaling',
     about:
-      'A partition that is being merged still answers reads on its old master, even if its keys are already written elsewhere.',
+      'A partition that is being merged still serves reads on its old master, even if its keys are already written elsewhere.',
     breaks: 'linearizable reads',
     file: 'src/node/replicas/request-queue.ts',
     find: 'if (!this.machine.owns(work.bucket)) {',

@@ -241,8 +241,8 @@ export const segmentLogMutants: readonly Mutant[] = [
   ),
   mutant(
     'clear-waits-for-ever',
-    'A clear does not ask for the checkpoint that it waits for.',
-    'every request is answered',
+    'A clear does not request the checkpoint that it waits for.',
+    'every request gets a response',
     'writer',
     'for (const after of this.#clears.values()) if (after !== undefined) return true',
     ''

@@ -36,8 +36,8 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'old-copy-deleted-first',
     area: 'snapshots',
-    about: 'An old copy is deleted before a snapshot replaces it: if the master is lost meanwhile, nothing is left.',
-    breaks: 'an old copy stays until the new one is complete',
+    about: 'An old replica is deleted before a snapshot replaces it: if the master is lost meanwhile, nothing is left.',
+    breaks: 'an old replica stays until the new one is complete',
     file: 'src/node/snapshots/snapshot-receiver.ts',
     find: 'hasOldState &&',
     replace: lines('hasOldState &&', '      slice.sizeBytes < 0 &&'),
@@ -47,8 +47,8 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'old-copy-given-up-at-a-merge',
     area: 'snapshots',
-    about: 'A replica that cannot carry out a merge gives up its copy. If all replicas do so, no copy is left.',
-    breaks: 'an old copy stays until the new one is complete',
+    about: 'A replica that cannot execute a merge discards its replica. If all replicas do so, no replica is left.',
+    breaks: 'an old replica stays until the new one is complete',
     file: 'src/node/replicas/replica.ts',
     find: 'this.#heldIndex = toLogIndex(index - 1)',
     replace: 'this.#heldIndex = index < 0 ? toLogIndex(index - 1) : undefined',
@@ -59,7 +59,7 @@ export const snapshotMutants: readonly Mutant[] = [
     id: 'draft-outlives-a-crash',
     area: 'snapshots',
     about:
-      'After a crash, a partly received snapshot, stored next to the old copy, is not deleted, and the next snapshot is written over it.',
+      'After a crash, a partly received snapshot, stored next to the old replica, is not deleted, and the next snapshot is written over it.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/persistence/boot.ts',
     find: 'drafts.set(meta.partition, draftRange(meta.partition, value))',
@@ -70,7 +70,7 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'replaced-copy-read-after-a-restart',
     area: 'snapshots',
-    about: 'Only the memory knows that a snapshot has replaced an old copy: after a restart, the old data are read.',
+    about: 'Only the memory knows that a snapshot has replaced an old replica: after a restart, the old data are read.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/persistence/bucket-sides.ts',
     find: 'if (this.#now.includes(true)) commit.put(sidesKey(), encodeSides(this.#now))',
@@ -159,8 +159,7 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'applies-while-installing',
     area: 'snapshots',
-    about:
-      'A replica whose state is being replaced still applies committed entries, and answers reads from that state.',
+    about: 'A replica whose state is being replaced still applies committed entries, and serves reads from that state.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/core/replication/replica-state.ts',
     find: 'if (!this.installing) {',

@@ -132,7 +132,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'read-error-taken-for-missing',
     area: 'storage',
-    about: 'A key that cannot be read is answered as missing.',
+    about: 'A key that cannot be read is reported as missing.',
     breaks: 'a failed read never means "missing"',
     file: 'src/node/replicas/request-queue.ts',
     find: 'awaitRepair(work, error, this.replica, () => {',
@@ -198,7 +198,7 @@ export const storageMutants: readonly Mutant[] = [
     id: 'refused-copy-grows',
     area: 'storage',
     about:
-      'A node that runs on a copied disk and is refused still adds a mark (a random number) and a batch at every start, until members cannot tell it from the original.',
+      'A node that runs on a copied disk and is rejected still adds a mark (a random number) and a batch at every start, until members cannot tell it from the original.',
     breaks: 'a copy of a node is never ready',
     file: 'src/node/persistence/boot.ts',
     find: 'before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,',

@@ -16,7 +16,7 @@ export const storeMutants: readonly Mutant[] = [
   {
     id: 'transaction-reads-locally',
     area: 'store',
-    about: 'A transaction that only reads is answered by a replica without a read index.',
+    about: 'A transaction that only reads is served by a replica without a read index.',
     breaks: 'store-answers: a read sees every write that was acknowledged before',
     file: 'src/node/operations/transact.ts',
     find: lines("{ kind: 'transaction', transaction },", '      options,'),
@@ -53,8 +53,8 @@ export const storeMutants: readonly Mutant[] = [
   {
     id: 'prefix-cleared-before-its-last-page',
     area: 'store',
-    about: 'The deletion of a prefix is answered when its last page has been read, and that page is never deleted.',
-    breaks: 'store-answers: no key with the prefix stands from the call to the answer',
+    about: 'The deletion of a prefix is acknowledged when its last page has been read, and that page is never deleted.',
+    breaks: 'store-answers: no key with the prefix survives from the call to the response',
     file: 'src/node/operations/clear.ts',
     find: '(request === undefined && blocks.length === 0)',
     replace: 'request === undefined',
@@ -66,7 +66,7 @@ export const storeMutants: readonly Mutant[] = [
     id: 'master-logs-its-own-clock',
     area: 'store',
     about: "A node goes by its own wall clock, not by the median of the members' clocks.",
-    breaks: 'expiry: no key ends early',
+    breaks: 'expiry: no key expires early',
     file: 'src/node/cluster/cluster-time.ts',
     find: 'this.#offsetMs = median',
     replace: 'this.#offsetMs = this.#ownOffsetMs',
@@ -126,7 +126,7 @@ export const storeMutants: readonly Mutant[] = [
   {
     id: 'stretch-misses-deletions',
     area: 'store',
-    about: 'A stretch of keys in memory is not told of deletions.',
+    about: 'A cached range is not notified of deletions.',
     breaks: 'scan: a page shows the state of a moment during its call',
     file: 'src/node/operations/listing-cache.ts',
     find: 'stretch.write(record.key, write.value)',
@@ -138,7 +138,7 @@ export const storeMutants: readonly Mutant[] = [
   {
     id: 'stretch-reaches-too-far',
     area: 'store',
-    about: 'A stretch claims its whole span, although the read of the disk has ended at a limit.',
+    about: 'A cached range claims its whole span, although the read of the disk has ended at a limit.',
     breaks: 'scan: a page shows the state of a moment during its call',
     file: 'src/node/operations/stretch.ts',
     find: 'if (after !== undefined) {',

@@ -50,7 +50,7 @@ export const writeBackMutants: readonly Mutant[] = [
   {
     ...INTERRUPTED,
     id: 'write-back-outlives-its-state',
-    about: 'The write-back of a state that was given up is committed later, over the snapshot that has replaced it.',
+    about: 'The write-back of a state that was discarded is committed later, over the snapshot that has replaced it.',
     find: lines('this.#unstored.forget()', '    this.#frozen = undefined'),
     replace: 'this.#unstored.forget()',
     scenario: 'write-back-and-snapshot'
@@ -58,7 +58,7 @@ export const writeBackMutants: readonly Mutant[] = [
   {
     ...INTERRUPTED,
     id: 'frozen-writes-outlive-their-state',
-    about: 'A state that is given up leaves its frozen writes in memory, where they are read again.',
+    about: 'A state that is discarded leaves its frozen writes in memory, where they are read again.',
     file: 'src/node/replicas/kv-machine.ts',
     find: 'this.#frozen?.uncommitted ?? []',
     replace: 'this.#frozen?.uncommitted.slice(0, 0) ?? []',

@@ -6,7 +6,7 @@ export const zoneMutants: readonly Mutant[] = [
     id: 'balance-ignores-zones',
     area: 'zones',
     about: 'Balancing gives a partition any member, whatever its zone.',
-    breaks: 'copies are spread evenly over the zones',
+    breaks: 'replicas are spread evenly over the zones',
     file: 'src/core/placement/balance.ts',
     find: 'new Spread(zones, copies)',
     replace: 'new Spread(zones.map(NO_ZONES), copies)',
@@ -16,7 +16,7 @@ export const zoneMutants: readonly Mutant[] = [
   {
     id: 'repair-ignores-zones',
     area: 'zones',
-    about: 'While a member is away, a lost copy is replaced on the emptiest member of any zone.',
+    about: 'While a member is away, a lost replica is replaced on the emptiest member of any zone.',
     breaks: 'no placement spreads a group worse than it has to',
     file: 'src/core/placement/repair.ts',
     find: 'const beside = (number: number): number => othersInZone(set, number, zoneOf)',
@@ -29,7 +29,7 @@ export const zoneMutants: readonly Mutant[] = [
     id: 'new-zone-not-recorded',
     area: 'zones',
     about: 'The map keeps the old zone of a node that is restarted in another.',
-    breaks: 'copies are spread evenly over the zones',
+    breaks: 'replicas are spread evenly over the zones',
     file: 'src/node/coordinator/own-zones.ts',
     find: 'this.#differs = differs',
     replace: 'this.#differs = differs && nowMs < 0',
@@ -51,7 +51,8 @@ export const zoneMutants: readonly Mutant[] = [
   {
     id: 'slave-not-told-it-is-preferred',
     area: 'zones',
-    about: 'A slave that becomes the preferred master while it is unfit never asks an idle master for the mastership.',
+    about:
+      'A slave that becomes the preferred master while it is unfit never requests a leadership transfer from an idle master.',
     breaks: 'masters are in the preferred zone',
     file: 'src/core/replication/group.ts',
     find: "fitness === 'fit') role.wake()",

@@ -36,9 +36,9 @@ export function checkBlocks(evidence: Evidence, calls: readonly BlockCall[], pla
 }
 
 const LATER_COPIES = {
-  block: 'copies that got the first result',
-  superseded: 'copies after the next block of their slot',
-  untimely: "copies after their slot's record"
+  block: 'duplicates that got the first result',
+  superseded: 'duplicates after the next block of their slot',
+  untimely: "duplicates after their slot's record"
 } as const
 
 function allows(call: BlockCall, { peer, loggedUs }: LoggedBlock): boolean {
@@ -59,7 +59,7 @@ function checkAnswer(
     report('block', returnedUs, `${text}: ${describeCall(call)}`)
   }
   if (answer?.kind === 'block') {
-    if (applied === undefined || applied.loggedUs > returnedUs) fail('no log applies it before its answer')
+    if (applied === undefined || applied.loggedUs > returnedUs) fail('no log applies it before its response')
     else if (canonical(applied.result) !== canonical(answer)) fail(`by the log, the result is ${show(applied.result)}`)
     else placed.set(call, [applied])
   } else if (answer?.kind === 'late') {
@@ -67,6 +67,6 @@ function checkAnswer(
     const isLogged = copies.some(({ result }) => result.kind === 'untimely' && result.timeMs === answer.timeMs)
     if (lateMs <= 0 || !isLogged) fail('no log has it at that time, after its deadline')
     else if (applied !== undefined && lateMs < DEADLINE_MS_MAX) fail(`it was applied, as ${show(applied)}`)
-    totals.add('blocks: answered as late')
+    totals.add('blocks: reported as late')
   } else totals.add(`blocks: calls ${outcomeOf(call)}`)
 }

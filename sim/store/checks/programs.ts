@@ -46,7 +46,7 @@ export function checkPrograms(
   const writes = calls.filter((call) => !isUnlogged(call))
   for (const call of writes)
     if (outcomeOf(call) === 'answered' && !place(call))
-      report('program', call.returnedUs, `no log has this answer between call and answer: ${describeCall(call)}`)
+      report('program', call.returnedUs, `no log has this result between call and response: ${describeCall(call)}`)
   for (const call of writes) {
     const { answer, request, returnedUs } = call
     const isApplied = outcomeOf(call) === 'unknown' && place(call)
@@ -129,7 +129,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
     return report(
       'program',
       returnedUs,
-      `no state between call and answer explains ${describeCall(call)}: ${problem()}`
+      `no state between call and response explains ${describeCall(call)}: ${problem()}`
     )
   floors.raise(bucket, found, returnedUs)
   totals.add(hasTimedOut(call) ? 'blocking commands: timed out' : 'programs: reads')

@@ -57,7 +57,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
     report(
       isOfExpiry ? 'expiry' : 'store-answers',
       returnedUs,
-      `no state between call and answer explains ${describeCall(call)}; the keys were ${show(past)}`
+      `no state between call and response explains ${describeCall(call)}; the keys were ${show(past)}`
     )
     return
   }

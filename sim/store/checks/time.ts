@@ -88,7 +88,7 @@ export class TimeRules {
       report(
         'expiry',
         early.loggedUs,
-        `partition ${early.partition} logs a time that is ${early.timeMs - trueWallMs(early.loggedUs)} ms ahead, so its keys end early`
+        `partition ${early.partition} logs a time that is ${early.timeMs - trueWallMs(early.loggedUs)} ms ahead, so its keys expire early`
       )
     for (const call of clients.transactions) {
       const { request, answer, calledUs, returnedUs } = call

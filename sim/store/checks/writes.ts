@@ -77,7 +77,7 @@ function pair(
     const command = meanwhile.find((each) => isTold(call, each))
     const first = command === undefined ? firstWithKey(call, model.transactions) : undefined
     if (first !== undefined) {
-      totals.add('writes: answered from an idempotency key, without a log entry')
+      totals.add('writes: served from an idempotency key, without a log entry')
       continue
     }
     if (command === undefined) {
@@ -85,7 +85,7 @@ function pair(
       report(
         'store-answers',
         call.returnedUs,
-        `${other === undefined ? 'no log has it between call and answer' : `by the log, the result is ${show(other.result)}`}: ${describeCall(call)}`
+        `${other === undefined ? 'no log has it between call and response' : `by the log, the result is ${show(other.result)}`}: ${describeCall(call)}`
       )
       if (other !== undefined) left.delete(other)
       continue
@@ -93,7 +93,7 @@ function pair(
     left.delete(command)
     placed.set(call, [command])
     totals.add(`writes: ${command.result.kind}`)
-    totals.add('writes: repeated with an idempotency key', command.isRepetition ? 1 : 0)
+    totals.add('writes: retried with an idempotency key', command.isRepetition ? 1 : 0)
   }
   for (const call of calls.filter((each) => !hasResult(each))) {
     const command =
@@ -216,7 +216,7 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
       report(
         'store-answers',
         call.returnedUs,
-        `no log clears bucket ${missed.bucket} between call and answer: ${describeCall(call)}`
+        `no log clears bucket ${missed.bucket} between call and response: ${describeCall(call)}`
       )
     else if (keyCount !== call.answer.keyCount && !alike.has(call))
       report('store-answers', call.returnedUs, `by the logs, ${keyCount} keys were cleared: ${describeCall(call)}`)

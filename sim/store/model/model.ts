@@ -216,7 +216,7 @@ export class Model {
       if (now === undefined || !partition.holds(timeline.bucket) || (now.expiresAtMs ?? Infinity) > partition.timeMs)
         continue
       this.#put(timeline, moment, { ...now, isEnded: true })
-      this.#totals.add('expiry: keys ended')
+      this.#totals.add('expiry: keys expired')
     }
   }
 
@@ -282,7 +282,7 @@ export class Model {
       : first.request === canonical(transaction)
         ? first.result
         : { kind: 'refused', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
-    if (result.kind === 'refused' && result.reason === 'superseded') this.#totals.add('slots: late copies refused')
+    if (result.kind === 'refused' && result.reason === 'superseded') this.#totals.add('slots: late replicas rejected')
     // An idempotency slot may be kept up to a minute longer, but no run lasts until then.
     if (name !== undefined && !isRepetition)
       this.#firstResults.set(name, {

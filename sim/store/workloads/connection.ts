@@ -32,7 +32,7 @@ export class CheckedConnection implements Requester {
     if (result.kind === 'ran') return this.#wasPermitted ? this.#violation : 'it was executed without permission'
     const text = JSON.stringify(result.detail)
     const isForeign =
-      (!this.isRevoked && /revoked|rights ended/.test(text)) ||
+      (!this.isRevoked && /revoked|permissions were invalidated/.test(text)) ||
       (!this.isClosed && text.includes('closed its connection')) ||
       text.includes('of the batch')
     return isForeign ? "it has another client's error" : this.#violation

@@ -48,7 +48,7 @@ export class Finale extends Actor {
     const isAnswered = async (): Promise<boolean> => await world.until(() => this.#openCount === 0, limitMs)
     const stuck = (): { invariant: string; text: string } => ({
       invariant: 'liveness',
-      text: `a calm cluster does not answer: ${clients.lastFailure}`
+      text: `a calm cluster does not respond: ${clients.lastFailure}`
     })
     for (const { database, key } of counters) this.#read(database, key)
     if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)

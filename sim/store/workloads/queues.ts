@@ -93,7 +93,7 @@ export class QueueClients extends Actor {
       await world.run(SILENCE_MS)
       if (counts() === before) return totals.add('blocking commands: waited in silence', this.#blocked.size)
     }
-    this.#report('no-polling', world.events.nowUs, `requests go on while ${this.#blocked.size} commands wait`)
+    this.#report('no-polling', world.events.nowUs, `requests continue while ${this.#blocked.size} commands wait`)
   }
 
   /**

@@ -26,7 +26,7 @@ export const ONE_NODE_FLAGS = {
     value: 'HOST:PORT',
     repeatable: true,
     variable: URL_VARIABLE,
-    help: `the HTTP address of the node to ask, instead of the argument; of several, the first that answers (${ADDRESS_DEFAULT})`
+    help: `the HTTP address of the node to contact, instead of the argument; of several, the first that responds (${ADDRESS_DEFAULT})`
   },
   data: DATA_FLAG
 } as const satisfies Flags
@@ -35,7 +35,7 @@ export const ONE_NODE_FLAGS = {
 export const ANY_NODE_FLAGS = {
   url: {
     ...ONE_NODE_FLAGS.url,
-    help: `a node to ask; repeatable, or with commas: if one fails, the next is asked (the nodes that ./${CONFIG_FILE} has on the loopback address, or else ${ADDRESS_DEFAULT})`
+    help: `a node to contact; repeatable, or with commas: if one fails, the next is tried (the nodes that ./${CONFIG_FILE} has on the loopback address, or else ${ADDRESS_DEFAULT})`
   },
   data: DATA_FLAG
 } as const satisfies Flags

@@ -80,7 +80,7 @@ export class ClusterClient {
       if (!(answer instanceof Error)) return answer
       // A node's error is more informative than a connection failure.
       if (reason === undefined || answer.cause === undefined) reason = answer
-      if (this.#io.nowMs() > untilMs) throw new Error(`given up after ${PATIENCE_MS / 1000} s: ${reason.message}`)
+      if (this.#io.nowMs() > untilMs) throw new Error(`timed out after ${PATIENCE_MS / 1000} s: ${reason.message}`)
       if (tries === 1)
         this.#io.say(`${answer.message}; retrying${this.#urls.length > 1 ? ', also at the other nodes' : ''}`)
       this.#urls = [...this.#urls.slice(1), url]
@@ -103,7 +103,7 @@ export class ClusterClient {
       const hasPresented =
         this.#io.token !== undefined || (this.#givenUrl.startsWith('https:') && this.#io.certificate !== undefined)
       if (error instanceof AccessDenied && hasPresented) throw error
-      return new Error(`${url} no longer answers`, { cause: error })
+      return new Error(`${url} no longer responds`, { cause: error })
     }
   }
 

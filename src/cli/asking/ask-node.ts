@@ -101,7 +101,7 @@ export class NodeClient {
       const cause = message === '' ? code : message // there is no message if each of a name's addresses has failed
       const command = ['gokeydb', this.#command, 'HOST:PORT', ...this.#flags].join(' ')
       throw new Error(
-        `no node answers at ${this.url} (${cause}); give the HTTP address of a running node: ${command}`,
+        `no node responds at ${this.url} (${cause}); give the HTTP address of a running node: ${command}`,
         { cause: error }
       )
     }
@@ -121,7 +121,7 @@ export class NodeClient {
 
   /** The error for a response that does not come from a GoKeyDB node. */
   unexpectedAnswer(status: number): Error {
-    return new Error(`${this.url} does not answer like a GoKeyDB node (HTTP ${status}); check the address`)
+    return new Error(`${this.url} does not respond like a GoKeyDB node (HTTP ${status}); check the address`)
   }
 }
 

@@ -13,7 +13,7 @@ export const backupCommand = defineCommand({
   gokeydb backup monday.backup --base sunday.backup      only what has changed; keep both files
   gokeydb backup - | gzip > all.backup.gz
 
-It needs an administrator's rights. An older FILE is replaced only once the new one is complete.
+It needs admin permissions. An older FILE is replaced only once the new one is complete.
 See docs/how-to/backup.md.`,
   completes: 'file',
   flags: {
@@ -23,14 +23,14 @@ See docs/how-to/backup.md.`,
       help: 'saves only the changes since this backup; repeatable, if its own bases are not beside it'
     },
     resume: { help: 'keeps the partitions that an interrupted backup has left in FILE.partial' },
-    'skip-lost': { help: 'goes on without the keys of which no replica has a good copy, and names them' },
+    'skip-lost': { help: 'continues without the keys of which no replica has a good copy, and names them' },
     json: { help: 'prints the result as a line of JSON' },
     ...CLUSTER_FLAGS
   },
   parse(args) {
     const [path = '', ...extra] = readPaths(args, 'stdout')
     for (const word of extra)
-      args.refuse(word, `is one argument too many; name the node to ask with --url; ${args.usage}`)
+      args.refuse(word, `is one argument too many; name the node to contact with --url; ${args.usage}`)
     // An address mistaken for a file name would back up whichever cluster is at the default address.
     if (looksLikeAddress(path))
       args.refuse(

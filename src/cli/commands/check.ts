@@ -23,15 +23,15 @@ type Verdict = Omit<Json<Health>, 'status'> & { readonly status: keyof typeof PL
 
 export const checkCommand = defineCommand({
   usage: 'check [HOST:PORT]',
-  summary: 'says in one line whether all is well, for monitors and people',
+  summary: 'says in one line whether the cluster is healthy, for monitors and people',
   details: `Exit codes, as those of monitoring plugins: 0 ok, 1 warning, 2 critical (some keys cannot be used),
-3 unknown (no answer, or bad usage). With --json it prints every finding, with what happens next.
+3 unknown (no response, or bad usage). With --json it prints every finding, with what happens next.
 See docs/how-to/health-checks.md.`,
   flags: {
     ...ONE_NODE_FLAGS,
     timeout: {
       value: 'TIME',
-      help: `the result is "unknown" if the node has not answered by then (${CHECK_TIMEOUT_MS_DEFAULT / 1000}s)`
+      help: `the result is "unknown" if the node has not responded by then (${CHECK_TIMEOUT_MS_DEFAULT / 1000}s)`
     },
     json: JSON_FLAG
   },
@@ -76,7 +76,7 @@ export function healthIn({ status, body }: NodeAnswer, node: NodeClient): Json<H
   return {
     status: 'critical',
     summary: what,
-    findings: [{ code: 'not_ready', severity: 'critical', what, next: 'Ask again in a moment, or ask another node.' }]
+    findings: [{ code: 'not_ready', severity: 'critical', what, next: 'Try again in a moment, or try another node.' }]
   }
 }
 

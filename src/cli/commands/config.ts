@@ -35,8 +35,8 @@ export interface Settings {
 export const configCommand = defineCommand({
   usage: 'config [HOST:PORT]',
   summary: 'shows the settings that the cluster follows, and where they came from',
-  details: `It also lists other requests (file edits and commands) with their outcomes, and says where the asked
-node's file differs.`,
+  details: `It also lists other requests (file edits and commands) with their outcomes, and says where the
+queried node's file differs.`,
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
   run: async ({ urls, json }, { present }) => configText(await firstAnswering(urls), { json, ...(await present()) })
@@ -78,7 +78,7 @@ export function renderConfig({ node, confirmed, changing, settings, requests }: 
     ...(confirmed
       ? []
       : [
-          `the coordinator did not answer, so these are the values known to ${node}; the coordinator may be lost: see "gokeydb members ${address}"\n`
+          `the coordinator did not respond, so these are the values known to ${node}; the coordinator may be lost: see "gokeydb members ${address}"\n`
         ]),
     ...(changing ? [`a plan is still in progress; "gokeydb scale ${address}" shows it\n`] : []),
     ...requests.flatMap(({ state, value, from }) =>

@@ -180,7 +180,7 @@ async function byOptions(options: Options, isUnnamed: boolean, machine: Machine)
   // After a crash and a reboot, the stored process id may belong to any process.
   const inUse = (reached instanceof Error ? warning : critical)(
     'directory_in_use',
-    `Process ${holder} seems to use ${settings.dataDirectory}, but does not answer at this node's port.`,
+    `Process ${holder} seems to use ${settings.dataDirectory}, but does not respond at this node's port.`,
     'If it is a node, give its address: gokeydb doctor HOST:PORT'
   )
   return [...own, inUse, ...ports, ...reach, clock]

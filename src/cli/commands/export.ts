@@ -15,7 +15,7 @@ export const exportCommand = defineCommand({
   gokeydb export --db 0 --prefix user: | jq -r .key
 
 Without FILE, the lines go to stdout. They are in no particular order. An older FILE is replaced
-only once the new one is complete. It needs an administrator's rights.
+only once the new one is complete. It needs admin permissions.
 
 Exit codes: 0 done, or the reader of stdout has ended, 1 failed, 2 bad usage.`,
   completes: 'file',
@@ -23,7 +23,7 @@ Exit codes: 0 done, or the reader of stdout has ended, 1 failed, 2 bad usage.`,
     db: { value: 'NUMBER', help: 'only the keys of this database (all databases)' },
     prefix: { value: 'PREFIX', help: 'only the keys that begin with this' },
     escaped: ESCAPED_FLAG,
-    'skip-lost': { help: 'goes on without the keys of which no replica has a good copy, and names them' },
+    'skip-lost': { help: 'continues without the keys of which no replica has a good copy, and names them' },
     json: { help: 'prints the result as a line of JSON; on stderr, if the keys go to stdout' },
     ...CLUSTER_FLAGS
   },

@@ -25,7 +25,7 @@ An address may have USER:PASSWORD@ before its host. Other users of this machine 
 line, so better put the password into ${PASSWORD_VARIABLE}.
 See docs/how-to/migrate-from-redis.md and docs/how-to/migrate-from-etcd.md.
 
-Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: repeat it,
+Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: retry it,
 6 done, except for what cannot be taken and is named on stderr.`,
   completes: 'file',
   flags: {
@@ -78,7 +78,8 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
 function readSource(args: Arguments): Source | undefined {
   const [text = '', ...extra] = args.words
   if (text === '') return args.refuse('import', `needs an address, a directory, a file, or - for stdin; ${args.usage}`)
-  if (extra.length > 0) return args.refuse('import', `takes one source; name the node to ask with --url; ${args.usage}`)
+  if (extra.length > 0)
+    return args.refuse('import', `takes one source; name the node to contact with --url; ${args.usage}`)
   if (looksLikeAddress(text))
     return args.refuse('SOURCE', "a source's address begins with redis:// or etcd://, and a node's goes after --url")
   const source = parseSource(text, args.variable(PASSWORD_VARIABLE))

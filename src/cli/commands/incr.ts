@@ -7,9 +7,9 @@ import { harmlessText } from '../output/escapes.js'
 
 export const incrCommand = defineDataCommand({
   usage: 'incr KEY [AMOUNT]',
-  summary: 'adds a whole number (1) to a key, and prints the sum',
+  summary: 'adds an integer (1) to a key, and prints the sum',
   details: `AMOUNT may be negative. A missing key counts as 0. The amount is added once, even if the request has
-to be repeated.`,
+to be retried.`,
   flags: {
     ttl: { value: 'TIME', help: 'if the key is new, it ends after this time, such as 30 (seconds), 5m or 2h (never)' },
     ...PRESENCE_FLAGS,
@@ -20,14 +20,14 @@ to be repeated.`,
     const [word, text = '1'] = args.words
     const key = keyOf(args, word)
     const isWhole = /^[-+]?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
-    if (!isWhole) args.refuse(text, 'is not a whole number of 64 bits')
+    if (!isWhole) args.refuse(text, 'is not a 64-bit integer')
     return { key, by: isWhole ? BigInt(text) : 0n, ttl: ttlOf(args), conditions: conditionsOf(args, key) }
   },
   run: ({ key, by, ttl, conditions }, session) =>
     write(session, conditions, { op: 'add', key, by, expiry: ttl }, (revision, { value, expiresAtMs: expiresAt }) =>
       typeof value === 'string'
         ? done(session, harmlessText(value), { ...bytesJson('key', key), value, revision, expiresAt })
-        : refusal(session, EXIT.done, `${by} was added once, but the answer with the sum was lost`, {
+        : refusal(session, EXIT.done, `${by} was added once, but the response with the sum was lost`, {
             ...bytesJson('key', key),
             revision
           })

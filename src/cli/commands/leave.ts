@@ -47,7 +47,7 @@ export interface LeaveIo extends WithToken {
 
 export const leaveCommand = defineCommand({
   usage: 'leave [HOST:PORT] [-node=NAME]',
-  summary: 'that node hands over its data and leaves the cluster',
+  summary: 'that node transfers its data and leaves the cluster',
   details: 'With -node=NAME another member leaves, or is declared lost if it cannot be reached.',
   flags: {
     node: { value: 'NAME', help: 'the member that should leave (default: the node that this command connects to)' },
@@ -201,7 +201,7 @@ function absentText(member: string, others: readonly Member[]): string | undefin
  * tell them apart.
  */
 const slowLossText = (member: string): string =>
-  `${member} is still being replaced: either large copies are being made, or a partition waits for a node with a full disk. ` +
+  `${member} is still being replaced: either large replicas are being transferred, or a partition waits for a node with a full disk. ` +
   `"gokeydb members" at a node says if its disk is full. Then free space there, or run: gokeydb recover HOST:PORT --lost ${member}`
 
 /**
@@ -231,8 +231,8 @@ function checkAdmitted(peers: readonly Member[], address: string): void {
   )
   throw new Error(
     isSuccessor
-      ? `this node is not a member yet: it waits to replace the old ${name}, which cannot be reached; if the old one is lost for good: gokeydb leave ${address} -node=${name}`
-      : `${name} is not a member, so it has nothing to hand over: just stop its process. To see why it is not a member: gokeydb members ${address}`
+      ? `this node is not a member yet: it waits to replace the old ${name}, which cannot be reached; if the old one is permanently lost: gokeydb leave ${address} -node=${name}`
+      : `${name} is not a member, so it has nothing to transfer: just stop its process. To see why it is not a member: gokeydb members ${address}`
   )
 }
 

@@ -77,7 +77,10 @@ A write with --fenced is in the database of the lock; all other commands still n
       value: 'TIME',
       help: `the lock ends this long after its last renewal, if this process dies (${LOCK_TTL_MS_DEFAULT / 1000}s)`
     },
-    wait: { value: 'TIME', help: 'gives up if another still has the lock after this time; 0 does not wait (for ever)' }
+    wait: {
+      value: 'TIME',
+      help: 'fails if another client still has the lock after this time; 0 does not wait (for ever)'
+    }
   },
   notes: LOCK_EXIT_TEXT,
   wordCountMax: Infinity,

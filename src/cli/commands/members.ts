@@ -48,7 +48,7 @@ export const membersCommand = defineCommand({
   summary: 'lists the members as that running node sees them',
   details: `It also says how many members may be lost now, and what to do if some are.
 
-The asked node is marked with *. SINCE is how long it has seen the member in that state, not the
+The queried node is marked with *. SINCE is how long it has seen the member in that state, not the
 uptime.
 --json also has peer ids, multiaddrs, round trip times, and how often each member has started.`,
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
@@ -96,11 +96,11 @@ function notesOf(members: readonly Member[]): string[] {
   return [
     ...(silent.length === 0
       ? []
-      : [`${silent.join(', ')} did not answer in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost`]),
+      : [`${silent.join(', ')} did not respond in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost`]),
     ...(unaskedCount === 0
       ? []
       : [
-          `the node skipped ${unaskedCount} of the members to save connections and time: run this command again to ask more of them`
+          `the node skipped ${unaskedCount} of the members to save connections and time: run this command again to query more of them`
         ]),
     ...others
       .filter(({ freeSpace }) => freeSpace === 'short' || freeSpace === 'none')
@@ -147,7 +147,7 @@ export function renderMembers(members: readonly Member[]): string {
       ? 'revoked'
       : isMapKnown && member.memberId === null && isUnreachable(member.health)
         ? 'gone'
-        : `${member.health}${member.hasNoCopies === true ? ', no copies' : ''}`,
+        : `${member.health}${member.hasNoCopies === true ? ', no replicas' : ''}`,
     durationText(member.sinceMs),
     member.version ?? UNKNOWN,
     typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',

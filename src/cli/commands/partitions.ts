@@ -67,7 +67,7 @@ export function renderPartitions(partitions: readonly Partition[], address: stri
       'the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost'
     ),
     ...note('none', 'none of the replicas is the master now; an election takes a few seconds'),
-    ...note('unknown', `the master is unknown, because some replicas did not answer; ${seeMembers}`)
+    ...note('unknown', `the master is unknown, because some replicas did not respond; ${seeMembers}`)
   ]
   return `${tableText([COLUMN_NAMES, ...rows])}${notes.length === 0 ? '' : '\n'}${notes.join('')}`
 }

@@ -31,12 +31,12 @@ interface Recovery {
 
 export const recoverCommand = defineCommand({
   usage: 'recover [HOST:PORT] [--lost NAMES]',
-  summary: 'the last resort when too many nodes are lost for good',
-  details: `Use it if the named nodes are lost with their disks, and too few copies are left for a majority.
-The cluster continues with the remaining copies; the newest writes may be missing.
+  summary: 'the last resort when too many nodes are permanently lost',
+  details: `Use it if the named nodes are lost with their disks, and too few replicas are left for a majority.
+The cluster continues with the remaining replicas; the newest writes may be missing.
 Without --lost, all nodes must run: partitions that damage has stopped continue in the same way.`,
   flags: {
-    lost: { value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
+    lost: { value: 'NAMES', help: 'the nodes that are permanently lost, with their disks, separated by commas' },
     ...ONE_NODE_FLAGS
   },
   parse(args) {
@@ -48,7 +48,7 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
     if (lost.length === 0 && args.texts('lost').length > 0)
       args.refuse(
         '--lost',
-        'must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'
+        'must name the nodes that are permanently lost, disks and all: gokeydb recover HOST:PORT --lost NAMES'
       )
     return { urls, lost }
   },
@@ -114,13 +114,13 @@ function summaryOf(
   return [
     ...(kept > 0
       ? [
-          `${count(kept)} had ${hasLost ? 'lost most copies' : 'stopped'}, and ${kept > 1 ? 'continue' : 'continues'} with the newest ${hasLost ? 'one' : 'copy'} that is left`,
+          `${count(kept)} had ${hasLost ? 'lost most replicas' : 'stopped'}, and ${kept > 1 ? 'continue' : 'continues'} with the newest ${hasLost ? 'one' : 'replica'} that is left`,
           hasLost
             ? 'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node'
             : 'the logs of the nodes say which writes were left out, and "gokeydb scrub" lists lost values'
         ]
       : []),
-    ...(empty > 0 ? [`${count(empty)} had no copy left, and ${empty > 1 ? 'are' : 'is'} empty now`] : [])
+    ...(empty > 0 ? [`${count(empty)} had no replica left, and ${empty > 1 ? 'are' : 'is'} empty now`] : [])
   ]
 }
 

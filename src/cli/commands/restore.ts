@@ -14,7 +14,7 @@ are beside it.
 All files are checked before anything is changed. Stop the clients first.
 Revisions and tokens are not restored: see docs/how-to/backup.md.
 
-Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: repeat it with
+Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: retry it with
 --replace, 6 done, except for the keys that are named on stderr.`,
   completes: 'file',
   flags: {

@@ -5,7 +5,7 @@ import { defineCommand } from '../parsing/command.js'
 
 export const revokeCommand = defineCommand({
   usage: 'revoke NODE [HOST:PORT]',
-  summary: 'shuts a stolen machine out, and places its copies elsewhere',
+  summary: 'shuts a stolen machine out, and places its replicas elsewhere',
   details: `NODE is a member's name, or a peer id. This cannot be undone: to retire a healthy node, use
 "gokeydb leave".
 It also cancels all unused invites, and only invited nodes are admitted from then on.`,
@@ -36,8 +36,8 @@ async function revokeOutput(
   const node = new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], presented)
   await node.call(`/v1/cluster/revoke?member=${encodeURIComponent(member)}&force=${force}`, 'POST')
   return `${member} is revoked. Unused invites are cancelled, and only invited nodes are admitted from now on.
-"gokeydb members" shows how its copies are replaced; if that needs another machine, run "gokeydb invite".
+"gokeydb members" shows how its replicas are replaced; if that needs another machine, run "gokeydb invite".
 If it was stolen, the thief has its data, the cluster's secret and its TLS key, and was an administrator until now:
-look for strangers in "gokeydb members" and "gokeydb token list", then change the secret and the certificate (docs/reference/security.md).
+look for unknown entries in "gokeydb members" and "gokeydb token list", then change the secret and the certificate (docs/reference/security.md).
 `
 }

@@ -162,7 +162,7 @@ class Scaling {
   async #plan(query = ''): Promise<Plan> {
     const { status, body } = await this.#cluster.ask(`/v1/cluster/plan${query}`)
     if (status === 200 && isPlan(body)) return body
-    throw refusalOf(body) ?? new Error(`the answer is not from a GoKeyDB node (HTTP ${status}); check the address`)
+    throw refusalOf(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
   }
 
   /**
@@ -173,7 +173,7 @@ class Scaling {
   async #change(request: string, isDone: (plan: Plan) => boolean): Promise<void> {
     const { status, body } = await this.#cluster.ask(`/v1/cluster/${request}`, 'POST')
     if (status === 200 || isDone(await this.#plan())) return
-    throw refusalOf(body) ?? new Error(`the answer is not from a GoKeyDB node (HTTP ${status}); check the address`)
+    throw refusalOf(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
   }
 
   /**

@@ -18,7 +18,7 @@ export const scanCommand = defineDataCommand({
   usage: 'scan [PREFIX]',
   summary: 'lists keys with their values, in the order of their bytes',
   details: `A key that exists throughout the scan is listed exactly once. The table cuts long values; --json has
-them whole. A key whose value is lost is named on stderr instead, and the exit code is then 1.`,
+them in full. A key whose value is lost is named on stderr instead, and the exit code is then 1.`,
   flags: {
     prefix: { value: 'PREFIX', repeatable: true, help: 'the same as the argument PREFIX' },
     from: { value: 'KEY', help: 'only this key and greater ones' },

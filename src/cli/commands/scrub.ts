@@ -21,11 +21,11 @@ const EXIT_BY_OUTCOME = { whole: EXIT.done, faulty: EXIT.failed, incomplete: EXI
 
 export const scrubCommand = defineCommand({
   usage: 'scrub [HOST:PORT]',
-  summary: 'reads all data on all members now, compares the copies, and repairs damage',
+  summary: 'reads all data on all members now, compares the replicas, and repairs damage',
   details: `The nodes do this by themselves once a day. This command has them do it now, faster, while they
 still give way to clients. It lists what was repaired, what differs, and the keys that are lost.`,
   flags: { ...ONE_NODE_FLAGS, json: { help: 'prints the result as JSON' } },
-  notes: `Exit codes: ${EXIT.done} all copies are whole, perhaps after repairs, ${EXIT.failed} something is still damaged, differs or is lost, or no node answers, 2 bad usage, ${EXIT.partly} no fault remains, but a member could not be scrubbed.`,
+  notes: `Exit codes: ${EXIT.done} all replicas are intact, perhaps after repairs, ${EXIT.failed} something is still damaged, differs or is lost, or no node responds, 2 bad usage, ${EXIT.partly} no fault remains, but a member could not be scrubbed.`,
   parse: (args) => ({ urls: readNodes(args, args.words), json: args.has('json') }),
   async run({ urls, json }, { stdio, present }) {
     const terminal = new Terminal(stdio.stderr)
@@ -93,10 +93,10 @@ class Followed {
     if (leftCount === 0)
       return uncomparedCount === 0
         ? null
-        : `was read, but too few other copies answered to compare ${countText(uncomparedCount, 'bucket')}`
-    if (this.#answer !== 'given') return this.#answer === 'absent' ? 'is down' : 'does not answer'
+        : `was read, but too few other replicas responded to compare ${countText(uncomparedCount, 'bucket')}`
+    if (this.#answer !== 'given') return this.#answer === 'absent' ? 'is down' : 'does not respond'
     return waitingCount > 0
-      ? `waits for a new copy of ${countText(waitingCount, 'bucket')}`
+      ? `waits for a new replica of ${countText(waitingCount, 'bucket')}`
       : `makes no progress, with ${countText(leftCount, 'bucket')} left`
   }
 }
@@ -115,7 +115,7 @@ export async function scrubCluster(
   for (let query = ''; ; await io.wait(ASK_EVERY_MS)) {
     const { status, body } = await cluster.ask(`/v1/cluster/scrub${query}`, 'POST')
     if (status !== 200 || !isObject(body) || !Array.isArray(body['members']))
-      throw refusalOf(body) ?? new Error(`the answer is not from a GoKeyDB node (HTTP ${status}); check the address`)
+      throw refusalOf(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
     query = `?run=${Number(body['run'])}`
     const nowMs = io.nowMs()
     const known = new Map(members.map((member) => [member.name, member]))

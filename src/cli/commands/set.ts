@@ -15,7 +15,7 @@ export const setCommand = defineDataCommand({
     file: { value: 'FILE', help: 'takes the value from this file' },
     ttl: {
       value: 'TIME',
-      help: 'the key ends after this time, such as 30 (seconds), 500ms, 5m or 7d, or as before with "keep" (never)'
+      help: 'the key expires after this time, such as 30 (seconds), 500ms, 5m or 7d, or as before with "keep" (never)'
     },
     ...PRESENCE_FLAGS,
     ...WRITE_FLAGS

@@ -14,7 +14,7 @@ export const startCommand = defineCommand({
   details: `  gokeydb -config=config.yaml -node=node1
       starts one node of the file
   gokeydb --data DIR --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join 127.0.0.1:9080
-      starts a node without a file; without --join it founds a cluster
+      starts a node without a file; without --join it bootstraps a cluster
 
 A flag overrides the environment, which overrides the file, which overrides the default.
 With --config, the flags --port, --redis-port, --listen and --announce set this node's own ports and

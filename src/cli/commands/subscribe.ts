@@ -16,7 +16,7 @@ export const subscribeCommand = defineDataCommand({
   usage: 'subscribe [CHANNEL…]',
   summary: 'prints the messages of channels, or of patterns of channels',
   details: `It says on stderr when the subscription is confirmed. If its node fails, it subscribes again at
-another, and says so: messages in between are lost. Long messages are whole only with --json.`,
+another, and says so: messages in between are lost. Long messages are complete only with --json.`,
   notes: `Exit codes: ${EXIT.done} done, ${EXIT.failed} failed, 2 bad usage.`,
   flags: {
     pattern: { value: 'PATTERN', repeatable: true, help: "all channels that match, such as 'news.*'; repeatable" },
@@ -46,7 +46,7 @@ async function subscribe({ request, limit }: SubscribeAction, { backend, json, s
   let hasBegun = false
   for await (const event of followMessages(backend, request, new AbortController().signal)) {
     if (event.kind === 'interrupted') {
-      streams.tell(`${event.reason}; subscribing again as soon as a node answers`)
+      streams.tell(`${event.reason}; subscribing again as soon as a node responds`)
     } else if (event.kind === 'subscribed') {
       streams.tell(hasBegun ? 'subscribed again; messages may have been missed' : 'subscribed')
       if (json && !(await streams.print(jsonLine({ kind: hasBegun ? 'gap' : 'subscribed' })))) break

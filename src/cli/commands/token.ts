@@ -127,7 +127,7 @@ async function tokenText(
   if (!Array.isArray(tokens)) throw node.unexpectedAnswer(200)
   return tokens.length === 0
     ? `there are no tokens; to make one: ${EXAMPLE}\n`
-    : tableText([['NAME', 'RIGHTS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])
+    : tableText([['NAME', 'PERMISSIONS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])
 }
 
 function rowOf({ name, admin, read, write, scripts, db = [], createdAt, expiresAt, expired }: Listed): string[] {

@@ -9,7 +9,7 @@ import { Screen } from '../top/screen.js'
 export const topCommand = defineCommand({
   usage: 'top [HOST:PORT]',
   summary: 'shows health, nodes, rates and hot keys as they change',
-  details: 'q quits. If the node fails, another member is asked. If stdout is no terminal, one frame is printed.',
+  details: 'q quits. If the node fails, another member is polled. If stdout is no terminal, one frame is printed.',
   flags: { ...ONE_NODE_FLAGS, json: { help: 'prints the figures of one frame as JSON, for programs' } },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
   async run({ urls, json }, { present, stdio, env }) {

@@ -17,16 +17,16 @@ export interface WatchAction {
 export const watchCommand = defineDataCommand({
   usage: 'watch [KEY…]',
   summary: 'prints every change of keys, of prefixes, or of a whole database',
-  details: `If its node fails, the watch goes on where it was. If the cluster no longer has that history, it
+  details: `If its node fails, the watch continues where it was. If the cluster no longer has that history, it
 prints "reset" (forget what you know), the present state, and "current". With --json, lines have a
-"position", from which --since lets a later watch go on.`,
+"position", from which --since lets a later watch continue.`,
   flags: {
     prefix: { value: 'PREFIX', repeatable: true, help: 'watches all keys that begin with this; repeatable' },
     limit: { value: 'COUNT', help: 'ends with the transaction that makes this many changes' },
     since: {
       value: 'POSITION',
       choices: ['start'],
-      help: 'goes on after this position; "start" prints the present state first (from now on)'
+      help: 'continues after this position; "start" prints the present state first (from now on)'
     },
     previous: { help: 'also prints the value before each change' },
     latest: { help: 'if the output is read too slowly, prints only the newest change of each key' },
@@ -67,7 +67,7 @@ async function watch({ request, limit }: WatchAction, { backend, database, json,
   let left = limit
   for await (const event of followChanges(backend, { ...request, database }, new AbortController().signal)) {
     if (event.kind === 'interrupted') {
-      streams.tell(`${event.reason}; the watch goes on from where it was as soon as a node answers`)
+      streams.tell(`${event.reason}; the watch continues from where it was as soon as a node responds`)
       continue
     }
     const changes = event.kind === 'changes' ? event.changes : []

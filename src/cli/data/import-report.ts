@@ -52,7 +52,7 @@ export class ImportReport {
     if (message !== undefined) {
       const outcome = isUnchanged
         ? 'Nothing was changed.'
-        : `The import has stopped after writing at least ${countText(result.writtenCount, 'key')}. The same command can be repeated.`
+        : `The import has stopped after writing at least ${countText(result.writtenCount, 'key')}. The same command can be retried.`
       this.#run.say(`${message}\n${outcome}`, 'stderr')
     }
     if (json) {

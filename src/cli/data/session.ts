@@ -35,7 +35,7 @@ export async function refusal(
 /** Prints the result of a write. If that fails, the exit code must still say that the write was made. */
 export async function printWritten({ streams }: Session, text: string): Promise<void> {
   await streams.print(text).catch((error: unknown) => {
-    streams.tell(`the request was carried out, but ${(error as Error).message}`)
+    streams.tell(`the request was executed, but ${(error as Error).message}`)
   })
 }
 

@@ -36,10 +36,10 @@ export function reportOf(found: readonly Diagnosis[], json: boolean): Outcome {
   )
   const status = critical > 0 ? 'critical' : warnings > 0 ? 'warning' : 'ok'
   const counts = [
-    ...(critical > 0 ? [countText(critical, 'critical problem')] : []),
+    ...(critical > 0 ? [countText(critical, 'critical error')] : []),
     ...(warnings > 0 ? [countText(warnings, 'warning')] : [])
   ]
-  const summary = status === 'ok' ? 'No problem was found.' : `Found ${counts.join(' and ')}.`
+  const summary = status === 'ok' ? 'No errors or warnings were found.' : `Found ${counts.join(' and ')}.`
   const lines = checks.flatMap(({ area, severity, what, next }) => [
     ...hanging(
       `${(severity === 'ok' || severity === 'skipped' ? severity : severity.toUpperCase()).padEnd(10)}${area.padEnd(15)}`,

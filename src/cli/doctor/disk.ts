@@ -23,7 +23,7 @@ export function* diskDiagnoses(directory: string, facts: DirectoryFacts | undefi
   if (facts === undefined) {
     yield critical(
       'disk_hangs',
-      `${directory} did not answer within ${EXAMINE_MS_MAX / 1000} s.`,
+      `${directory} did not respond within ${EXAMINE_MS_MAX / 1000} s.`,
       "Check the disk and the kernel's log."
     )
     return

@@ -23,7 +23,7 @@ export async function lanDiagnoses(
   if (!hasMdns) return []
   const route = await machine.lanRoute()
   if ('error' in route)
-    return [reach.critical('mdns_unusable', `${route.error}.`, 'Mend that, or use --join in place of --mdns.')]
+    return [reach.critical('mdns_unusable', `${route.error}.`, 'Fix that, or use --join in place of --mdns.')]
   const cards = machine.cards()
   const used = cards.find(({ address }) => address === route.from)?.name ?? 'loopback'
   const others = [...new Set(cards.map(({ name }) => name))].filter((name) => name !== used && !GUEST_CARD.test(name))

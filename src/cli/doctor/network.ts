@@ -153,7 +153,7 @@ export async function reachDiagnoses(settings: StartSettings, machine: Machine):
     found.push(
       reach.warning(
         'peers_silent',
-        `No answer comes from ${someOf(silent)}.`,
+        `No response from ${someOf(silent)}.`,
         'Check that the machines are up, and that firewalls allow those ports.'
       )
     )
@@ -231,7 +231,7 @@ async function handshakeDiagnoses(
     const what =
       settings.secret === undefined
         ? `This node has no secret, but one is needed for ${someOf(refusing)}.`
-        : `This node's secret is refused by ${someOf(refusing)}.`
+        : `This node's secret is rejected by ${someOf(refusing)}.`
     found.push(
       (accepting.length > 0 ? reach.warning : reach.critical)(
         'secret_refused',
@@ -244,7 +244,7 @@ async function handshakeDiagnoses(
     found.push(
       reach.warning(
         'peers_no_handshake',
-        `The port is open, but no node answers at ${someOf(others)}.`,
+        `The port is open, but no node responds at ${someOf(others)}.`,
         'It must be the port for nodes, not the HTTP port. If it is, that node may be frozen or overloaded.'
       )
     )

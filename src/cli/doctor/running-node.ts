@@ -87,7 +87,7 @@ export async function contact(node: NodeClient, machine: Machine): Promise<Conta
 export async function runningDiagnoses(reached: Contact, machine: Machine): Promise<Diagnosis[]> {
   const { node, status } = reached
   const failed = (error: unknown): Diagnosis[] => [
-    diagnosesOf('cluster').warning('no_answer', messageOf(error), 'Run this again, or ask another node.')
+    diagnosesOf('cluster').warning('no_answer', messageOf(error), 'Run this again, or try another node.')
   ]
   const parts = await Promise.all([
     node
@@ -115,7 +115,7 @@ export async function runningDiagnoses(reached: Contact, machine: Machine): Prom
   const isFine = (area: Area): boolean => !found.some((each) => each.area === area)
   const { freeBytes, freeSpace } = status.storage ?? {}
   return [
-    diagnosesOf('ports').ok('running', `${status.name} runs, and answers at ${node.url}.`),
+    diagnosesOf('ports').ok('running', `${status.name} is running, and responds at ${node.url}.`),
     ...(freeSpace === 'ample' && typeof freeBytes === 'number'
       ? [diagnosesOf('disk').ok('node_free_space', `${status.name} has ${sizeText(freeBytes)} above its reserve.`)]
       : []),
@@ -159,7 +159,7 @@ async function reachDiagnoses(
 ): Promise<Diagnosis[]> {
   const { ok, skipped, warning } = diagnosesOf('reachability')
   if (members.some(({ self, hasNoCopies }) => self && hasNoCopies === true))
-    return [skipped('not_joined', `${name} is a member without copies, so no node needs to reach it.`)]
+    return [skipped('not_joined', `${name} is a member without replicas, so no node needs to reach it.`)]
   if (members.some(({ self, memberId }) => self && memberId === null))
     return [skipped('not_joined', `${name} is not a member of a cluster yet.`)]
   const others = members.filter(({ self, memberId }) => !self && memberId !== null)
@@ -219,7 +219,7 @@ function versionDiagnoses({ name, version }: Status, members: readonly Member[],
       ? [
           ok(
             'members_version',
-            told.length > 1 ? `The ${told.length} members that answered run ${version}.` : `${name} runs ${version}.`
+            told.length > 1 ? `The ${told.length} members that responded run ${version}.` : `${name} runs ${version}.`
           )
         ]
       : []),

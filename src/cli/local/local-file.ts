@@ -35,7 +35,7 @@ const refusal = (source: string, message: string): Result => ({
  */
 export function localFile({ nodeCount: given, environment, flags }: Options, files: Files): Result {
   if (given !== undefined && !(/^[1-9]\d*$/.test(given.value) && Number(given.value) <= NODES_MAX))
-    return refusal(given.source, `must be a whole number from 1 to ${NODES_MAX}, found ${show(given.value)}`)
+    return refusal(given.source, `must be an integer from 1 to ${NODES_MAX}, found ${show(given.value)}`)
   const overrides = [...environment, ...flags]
   const base = standaloneSettings(undefined, overrides)
   if (!base.ok) return base

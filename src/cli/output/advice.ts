@@ -93,7 +93,7 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
     ...(needsInvites && masterless === 0 && missing.length > 0 ? [INVITE_ADVICE] : []),
     ...(typeof clusterVersion?.advice === 'string'
       ? [
-          `the cluster version is ${clusterVersion.current}, so the cluster refuses the operations of newer releases: ${clusterVersion.advice}`
+          `the cluster version is ${clusterVersion.current}, so the cluster rejects the operations of newer releases: ${clusterVersion.advice}`
         ]
       : []),
     ...(typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : []),
@@ -140,7 +140,7 @@ function missingAdvice(
   const leave = `gokeydb leave ${address} -node=${name}`
   if (peer === '') {
     return replicas === 0
-      ? `${name} has not joined, and no copies are assigned to it: start it, or if it is no longer needed: ${leave}`
+      ? `${name} has not joined, and no replicas are assigned to it: start it, or if it is no longer needed: ${leave}`
       : `${name} has not joined yet: start it; ${OTHER_NAME_ADVICE}`
   }
   const isSuccessorWaiting = members.some(
@@ -148,8 +148,8 @@ function missingAdvice(
       other.name === name && other.memberId === null && other.hasNoCopies !== true && !isUnreachable(other.health)
   )
   return isSuccessorWaiting
-    ? `a new node waits to replace ${name}, which cannot be reached; if the old one is lost for good: ${leave}`
-    : `${name} cannot be reached: start it, or if it is lost for good: ${leave}`
+    ? `a new node waits to replace ${name}, which cannot be reached; if the old one is permanently lost: ${leave}`
+    : `${name} cannot be reached: start it, or if it is permanently lost: ${leave}`
 }
 
 /**
@@ -157,7 +157,7 @@ function missingAdvice(
  * them, whatever that node's own file says.
  */
 export const OTHER_NAME_ADVICE =
-  'to give its copies to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
+  'to give its replicas to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
 
 /**
  * Advice for when partitions have no master: start a missing member, or else declare all missing members lost with
@@ -192,8 +192,8 @@ function toleranceText(failureTolerance: number, isOneMissing: boolean, admitted
     return `any ${failureTolerance === 1 ? 'one node' : `${failureTolerance} nodes`} may be lost now, and everything can still be read and written`
   if (isOneMissing) return 'no other node may be lost now'
   if (admitted.some(({ relayed = [] }) => relayed.length > 0))
-    return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} copies, and the relayed members can all reach a second node`
+    return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} replicas, and the relayed members can all reach a second node`
   if (admitted.length < MEMBERS_TO_LOSE_ONE)
-    return `no node may be lost now; to survive the loss of one node, a cluster needs ${MEMBERS_TO_LOSE_ONE} nodes and ${MEMBERS_TO_LOSE_ONE} copies`
-  return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} copies that have caught up: if a node has just started, ask again in a moment`
+    return `no node may be lost now; to survive the loss of one node, a cluster needs ${MEMBERS_TO_LOSE_ONE} nodes and ${MEMBERS_TO_LOSE_ONE} replicas`
+  return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} replicas that have caught up: if a node has just started, try again in a moment`
 }

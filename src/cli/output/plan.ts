@@ -48,7 +48,7 @@ export const isUnderWay = ({ state }: Plan): boolean => state === 'running' || s
 
 const KINDS = ['split', 'move', 'merge'] as const
 const VERB_BY_KIND = { split: 'splitting', move: 'moving', merge: 'merging' } as const
-const COLUMN_NAMES = ['STEP', 'PARTITION', 'HELD BY', 'THEN BY', 'TO COPY'] as const
+const COLUMN_NAMES = ['STEP', 'PARTITION', 'HELD BY', 'THEN BY', 'TO TRANSFER'] as const
 
 /** Summary of what is left to do: `4 partitions become 8: 4 splits, 6 moves, 12.3 MiB to copy`. */
 export function summaryOf({ partitions, left, bytes }: Plan): string {
@@ -56,7 +56,7 @@ export function summaryOf({ partitions, left, bytes }: Plan): string {
     const count = left.filter((step) => step.kind === kind).length
     return count === 0 ? [] : [countText(count, kind)]
   })
-  return `${countText(partitions.from, 'partition')} become${partitions.from === 1 ? 's' : ''} ${partitions.to}: ${[...counts, `${sizeText(bytes.total - bytes.done)} to copy`].join(', ')}`
+  return `${countText(partitions.from, 'partition')} become${partitions.from === 1 ? 's' : ''} ${partitions.to}: ${[...counts, `${sizeText(bytes.total - bytes.done)} to transfer`].join(', ')}`
 }
 
 /** Progress of a running plan: `42 %, moving, 5 of 12 steps, 1.0 MiB of 4.0 MiB`. */
@@ -107,14 +107,14 @@ export function headlineOf(plan: Plan): string {
     partitions: { from, to, now },
     reason
   } = plan
-  const name = from === to ? 'the plan to move copies' : `the plan from ${from} to ${to}`
+  const name = from === to ? 'the plan to move replicas' : `the plan from ${from} to ${to}`
   switch (state) {
     case 'none':
       return `${stateText(now)}, and no scaling plan has ever run`
     case 'proposed':
       return summaryOf(plan)
     case 'running':
-      return `${from === to ? 'moving copies' : `scaling from ${from} to ${countText(to, 'partition')}`}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
+      return `${from === to ? 'moving replicas' : `scaling from ${from} to ${countText(to, 'partition')}`}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
     case 'cancelling':
       return `cancelling, back to ${countText(from, 'partition')}: ${progressOf(plan)}${because(reason)}`
     case 'done':

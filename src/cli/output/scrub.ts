@@ -65,7 +65,7 @@ export function progressText(
 
 function placeText({ partition, bucket, db, key, keyEncoding }: ScrubResult['lost'][number]): string {
   if (key !== undefined) return `database ${db}, key ${escapedText(Buffer.from(key, keyEncoding ?? 'utf8'))}`
-  if (db !== undefined) return `database ${db}, a piece of a collection in bucket ${bucket}`
+  if (db !== undefined) return `database ${db}, a chunk of a collection in bucket ${bucket}`
   return bucket === undefined ? "a record of the node's own" : `partition ${partition}, bucket ${bucket}`
 }
 
@@ -85,14 +85,18 @@ export function resultLines(result: ScrubResult): string[] {
   const found = counts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`)
   const scrubbed = members.filter(({ problem }) => problem === null).length
   const of = scrubbed === members.length ? countText(scrubbed, 'member') : `${scrubbed} of ${members.length} members`
-  const verdict = { whole: 'All copies are whole.', faulty: 'Faults remain.', incomplete: 'The scrub is incomplete.' }
+  const verdict = {
+    whole: 'All replicas are intact.',
+    faulty: 'Faults remain.',
+    incomplete: 'The scrub is incomplete.'
+  }
   return [
     ...repaired.map((finding) => lineOf(finding.kind === 'damaged' ? 'repaired' : 'replaced', finding)),
     ...damaged.map((finding) => lineOf('damaged', finding)),
     ...differing.map((finding) => lineOf('differs', finding)),
     ...lost.map((place) => `lost: ${placeText(place)}`),
     ...members.flatMap(({ name, omittedFindings: count }) =>
-      count === 0 ? [] : `${name} has ${countText(count, 'more finding')}, which did not fit into its answer`
+      count === 0 ? [] : `${name} has ${countText(count, 'more finding')}, which did not fit into its response`
     ),
     ...members.flatMap(({ name, problem }) => (problem === null ? [] : `not scrubbed: ${name} ${problem}`)),
     lost.length > 0 && 'No replica has a good copy of what is lost. Set those keys again, or delete them.',
@@ -100,9 +104,9 @@ export function resultLines(result: ScrubResult): string[] {
       'To learn the keys of those collections, run: gokeydb export --skip-lost > /dev/null',
     lost.length === 0 &&
       having('damagedBuckets') !== '' &&
-      `Damage remains on ${having('damagedBuckets')}. Its repair goes on, and needs the other replicas to be running.`,
+      `Damage remains on ${having('damagedBuckets')}. Its repair continues, and needs the other replicas to be running.`,
     having('differingBuckets') !== '' &&
-      `Copies differ on ${having('differingBuckets')}, and nothing was overwritten. Start any member that is down and scrub again, or replace the node that you distrust.`,
+      `Replicas differ on ${having('differingBuckets')}, and nothing was overwritten. Start any member that is down and scrub again, or replace the node that you distrust.`,
     `Scrubbed ${of}, ${sizeText(result.readBytes)} in ${(result.elapsedMs / 1000).toFixed(1)} s: ${found.join(', ') || 'nothing found'}. ${verdict[outcome]}`
   ].filter((line) => line !== false)
 }

@@ -68,7 +68,7 @@ export class Arguments<FlagName extends string = string> {
     if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
     return this.refuse(
       `--${name}`,
-      `must be a whole number from ${min}${max === Number.MAX_SAFE_INTEGER ? '' : ` to ${max}`}, not ${show(text)}`
+      `must be an integer from ${min}${max === Number.MAX_SAFE_INTEGER ? '' : ` to ${max}`}, not ${show(text)}`
     )
   }
 

@@ -149,7 +149,7 @@ function foreignFlag(command: CommandName, name: string): ConfigProblem {
   // `doctor` only borrows the flags of `start`.
   const owners = having.filter((each) => each !== 'doctor' || !having.includes('start')).map((each) => `"${each}"`)
   const { flags, usage } = COMMANDS[command]
-  const advice = name === 'port' && 'url' in flags ? 'name the node to ask with --url' : `usage: gokeydb ${usage}`
+  const advice = name === 'port' && 'url' in flags ? 'name the node to contact with --url' : `usage: gokeydb ${usage}`
   return problem(`--${name}`, `belongs to ${listText(owners)}, not to "${command}"; ${advice}`)
 }
 
@@ -175,7 +175,7 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
   ['delete', '"gokeydb del KEY"'],
   ['decr', '"gokeydb incr KEY -1"'],
   ['exists', '"gokeydb get KEY", which exits with 3 if there is no such key'],
-  ['ttl', '"gokeydb get KEY --json", which shows when the key ends'],
+  ['ttl', '"gokeydb get KEY --json", which shows when the key expires'],
   ['keys', '"gokeydb scan PREFIX --keys-only"'],
   ...['expire', 'persist', 'mget', 'mset'].map(
     (name) => [name, '"gokeydb batch", with the operations get, set, expire and persist'] as const

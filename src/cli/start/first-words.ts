@@ -18,10 +18,10 @@ export function firstWords({ dataDirectory, http, isNew, joins, expectedCount }:
   const what = !isNew
     ? 'started its node again'
     : expectedCount !== undefined
-      ? `started a new node that joins a cluster, or founds one of ${expectedCount}`
+      ? `started a new node that joins a cluster, or bootstraps one of ${expectedCount}`
       : joins
         ? 'started a new node that joins a cluster'
-        : 'founded a new cluster of one node'
+        : 'bootstrapped a new cluster of one node'
   return [
     `gokeydb ${what}, with data in ${dataDirectory}, at ${http}.`,
     'Open that address in a browser to see it. Ctrl-C stops it, and "gokeydb --help" shows what else it can do.'

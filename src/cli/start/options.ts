@@ -115,12 +115,12 @@ export const START_FLAGS = {
   zone: {
     value: 'NAME',
     key: 'network.zone',
-    help: "this node's rack or data centre; copies are spread over the zones (none)"
+    help: "this node's rack or data centre; replicas are spread over the zones (none)"
   },
   'prefer-zone': {
     value: 'NAME',
     key: 'cluster.prefer_zone',
-    help: 'keeps the masters in this zone, as far as it has copies (none)'
+    help: 'keeps the masters in this zone, as far as it has replicas (none)'
   },
   partitions: {
     value: 'COUNT',
@@ -155,7 +155,7 @@ export const START_FLAGS = {
   },
   leave: {
     variable: 'GOKEYDB_LEAVE',
-    help: 'when stopped, this node first hands over its data and leaves its cluster for good'
+    help: 'when stopped, this node first transfers its data and leaves its cluster permanently'
   },
   insecure: {
     variable: 'GOKEYDB_INSECURE',

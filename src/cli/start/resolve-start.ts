@@ -83,7 +83,7 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
   if (settings.join.length === 0 && !settings.hasMdns)
     return refuse(
       'storage.copies',
-      'needs a cluster to join, because a member without copies never founds one: add --join or --mdns'
+      'needs a cluster to join, because a member without replicas never bootstraps one: add --join or --mdns'
     )
   // A member without replicas only dials out, and has no data to move when it stops.
   return { ...result, settings: { ...settings, listen: [], announce: [], leave: false } }

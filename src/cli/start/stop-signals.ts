@@ -192,7 +192,7 @@ export class StopSignals {
       else this.#stayMember(describeKvError(failure))
     })
     after(LEAVE_MS_MAX, () => {
-      this.#stayMember(`this node has not handed over all its data within ${LEAVE_MS_MAX / 60_000} minutes`)
+      this.#stayMember(`this node has not transferred all its data within ${LEAVE_MS_MAX / 60_000} minutes`)
     })
   }
 

@@ -37,7 +37,7 @@ export class Follower {
     this.#firstUrl = url
     this.#presented = presented
     this.#node = new NodeClient(url, 'top', [], presented)
-    this.picture = { url, overview: undefined, activity: 'not asked yet', plan: undefined, trouble: undefined }
+    this.picture = { url, overview: undefined, activity: 'not polled yet', plan: undefined, trouble: undefined }
   }
 
   /** Fetches the state once. @throws {Error} if the node does not respond, or rejects the request */
@@ -64,7 +64,7 @@ export class Follower {
       const { url } = this.#node
       const reason = await this.#readEvents().catch(messageOf)
       if (reason === undefined) continue
-      this.#update({ trouble: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node answers' })
+      this.#update({ trouble: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node responds' })
       const urls = [...new Set([this.#firstUrl, ...otherUrls(this.picture.overview?.members ?? [], this.#firstUrl)])]
       this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length] as string, 'top', [], this.#presented)
       await sleep(RETRY_MS)

@@ -103,7 +103,7 @@ function header({ url, overview, activity, plan, trouble }: Picture): Section {
         !copying
           ? []
           : {
-              text: `${barText(copying.done / copying.total)} ${name} is copying, ${copying.done} of ${countText(copying.total, 'partition')}`
+              text: `${barText(copying.done / copying.total)} ${name} is receiving replicas, ${copying.done} of ${countText(copying.total, 'partition')}`
             }
       )
       .slice(0, BARS_MAX),
@@ -164,7 +164,7 @@ function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined
     const rates = activity?.nodes.find((node) => node.name === name)?.rates
     return [
       `${name}${self ? ' *' : ''}`,
-      revoked ? 'revoked' : health !== 'alive' ? health : leaving ? 'leaving' : copying ? 'copying' : health,
+      revoked ? 'revoked' : health !== 'alive' ? health : leaving ? 'leaving' : copying ? 'transferring' : health,
       String(masters),
       String(replicas),
       rateText(rates?.readsPerSecond),
@@ -175,7 +175,7 @@ function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined
     ]
   })
   return table(
-    ['NODE', 'STATE', 'MASTERS', 'COPIES', 'READS/S', 'WRITES/S', 'FAILS/S', 'READ MS', 'WRITE MS'],
+    ['NODE', 'STATE', 'MASTERS', 'REPLICAS', 'READS/S', 'WRITES/S', 'FAILS/S', 'READ MS', 'WRITE MS'],
     rows,
     (row) => (sorted[row]?.health === 'alive' ? undefined : 'warning')
   )

@@ -58,7 +58,7 @@ function resultsIn(body: Uint8Array, count: number): { timeMs: number; blocks: r
   return { timeMs: answer.timeMs, blocks }
 }
 
-const notOurs = (): BackupError => new BackupError('the answer is not that of a GoKeyDB node; check the address')
+const notOurs = (): BackupError => new BackupError('the response is not from a GoKeyDB node; check the address')
 
 /** Sends blocks and retries them, deduplicated by the idempotency slots of one session. */
 export class BlockSender {
@@ -197,7 +197,7 @@ function readResult(block: Open, result: JsonObject): Result | undefined {
   // unless its record has expired.
   if (block.isInDoubt && lateAtMs >= block.deadlineMs + RECORD_BEYOND_DEADLINE_MS)
     throw new GoKeyDbError(
-      `some keys of bucket ${block.bucket} may or may not have been written: their answer was lost, and the cluster no longer remembers it`,
+      `some keys of bucket ${block.bucket} may or may not have been written: their response was lost, and the cluster no longer remembers it`,
       { code: 'write_unknown', outcome: 'unknown' }
     )
   block.deadlineMs = lateAtMs + DEADLINE_MS

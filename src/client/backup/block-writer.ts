@@ -221,7 +221,7 @@ export class BlockWriter {
 
   /** Drops what was not sent, and aborts the requests in flight, which may take effect for some minutes more. */
   async abort(): Promise<void> {
-    this.#fail(new Error('the writing was given up'))
+    this.#fail(new Error('the write was aborted'))
   }
 
   #begin(): Promise<void> {

@@ -74,7 +74,7 @@ export async function hold(
     'clusterId'
   ])
   if (exported?.first !== first || exported.last < first)
-    throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
+    throw new BackupError('the response is not from a GoKeyDB node; check the address')
   if (clusterId !== undefined && exported.clusterId !== clusterId)
     throw new BackupError(
       `the addresses lead to two clusters, ${clusterId} and ${exported.clusterId}; name the nodes of one`

@@ -254,7 +254,7 @@ export class BackupReader {
 
   #cutOff(at: number): BackupError {
     return new BackupError(
-      `${this.#input.name} is incomplete: it ends at byte ${at}, ${this.#place}; the backup was interrupted, or the file was cut off`
+      `${this.#input.name} is incomplete: it ends at byte ${at}, ${this.#place}; the backup was interrupted, or the file was truncated`
     )
   }
 }

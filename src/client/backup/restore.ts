@@ -71,7 +71,7 @@ export async function restore(
     if (!isMarked && refusal instanceof GoKeyDbError && refusal.outcome === 'unchanged')
       throw new BackupError(`${refusal.message}\nNothing was changed.`, { cause })
     throw new BackupError(
-      `${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the backup's keys, beside older ones. Repeat it with --replace.`,
+      `${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the backup's keys, beside older ones. Retry it with --replace.`,
       { cause, hasChangedCluster: true }
     )
   }

@@ -60,7 +60,7 @@ export function checkKey(name: string, given: unknown, sizeBytesMax = KEY_SIZE_B
 export function checkWhole(name: string, given: unknown, min: number, max = Number.MAX_SAFE_INTEGER): number {
   if (typeof given === 'number' && Number.isInteger(given) && given >= min && given <= max) return given
   const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`
-  throw mustBe(name, `a whole number ${range}`, given)
+  throw mustBe(name, `an integer ${range}`, given)
 }
 
 /** A fraction of a ms is rounded up. */
@@ -74,7 +74,7 @@ export const checkDatabase = (given: unknown): number => checkWhole('database', 
 export function checkAmount(given: unknown): bigint {
   if (typeof given === 'number' && Number.isSafeInteger(given)) return BigInt(given)
   if (typeof given === 'bigint' && given >= INTEGER_MIN && given <= INTEGER_MAX) return given
-  throw mustBe('by', 'a whole number, or a bigint of 64 bits', given)
+  throw mustBe('by', 'an integer, or a bigint of 64 bits', given)
 }
 
 export function checkFlag(name: string, given: unknown = false): boolean {

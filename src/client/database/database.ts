@@ -499,7 +499,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const { handle, database } = this.#view
     const answer = await handle.transact({ database, checks: [], operations: [{ op: 'get', key }] }, options)
     const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
-    if (result === undefined) throw refusal('unexpected_answer', 'the answer to a read has no result')
+    if (result === undefined) throw refusal('unexpected_answer', 'the response to a read has no result')
     const { value, type, revision, expiresAtMs } = result
     return revision === undefined ? undefined : { key, value, type, revision, expiresAtMs }
   }

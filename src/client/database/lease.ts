@@ -67,7 +67,7 @@ export class Lease {
   /** When the holder must stop unless it is renewed, by `nowMs`. */
   #deadlineMs = Infinity
   #cancelDeadline = (): void => {}
-  #lastFailure = 'no answer has come, or this process was paused'
+  #lastFailure = 'no response has arrived, or this process was paused'
 
   /** @param sentMs when the request that set the ttl was first sent. The cluster counts the ttl from a later moment */
   constructor(request: LeaseRequest, revision: number, sentMs: number) {

@@ -138,7 +138,7 @@ export class HttpBackend implements Backend {
       results = objectsIn(parseObject(answer.body), 'results').map(
         (each) => errorIn(each) ?? numberIn(each, 'receivers')
       )
-      if (results.length !== messages.length) return unexpectedAnswer('it has other results than asked for', 'unknown')
+      if (results.length !== messages.length) return unexpectedAnswer('its results do not match the request', 'unknown')
       const refusals = results.filter(isTemporary).filter(({ outcome }) => outcome === 'unchanged')
       return refusals.length === results.length ? refusals[0] : undefined
     }

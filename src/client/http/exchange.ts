@@ -38,7 +38,7 @@ export class Exchange {
     this.#waitingSinceMs = nowMs()
     this.#checkSilence()
     this.#stopListening = onAbort(signal, () => {
-      this.abort('the request was given up')
+      this.abort('the request was aborted')
     })
     try {
       this.#incoming = await sender.send(this.url, request, this.#ended.signal)

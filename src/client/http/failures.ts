@@ -65,7 +65,7 @@ export class Attempts {
   error(nodeCount: number): GoKeyDbError {
     const { code, message, cause } = this.#reason ?? {
       code: 'overloaded',
-      message: `the call was not sent within ${this.timeoutMs} ms, because earlier calls have no answer yet`
+      message: `the call was not sent within ${this.timeoutMs} ms, because earlier calls are still in flight`
     }
     const others = code === 'unreachable' && nodeCount > 1 && !this.#isInDoubt ? ', nor from the other nodes' : ''
     const doubt =
@@ -95,7 +95,7 @@ export function errorIn(body: JsonObject | undefined): GoKeyDbError | undefined 
 }
 
 export const unexpectedAnswer = (what: string, outcome: Outcome): GoKeyDbError =>
-  new GoKeyDbError(`the answer is not that of a GoKeyDB node (${what}); check the address`, {
+  new GoKeyDbError(`the response is not from a GoKeyDB node (${what}); check the address`, {
     code: 'unexpected_answer',
     outcome
   })
@@ -106,7 +106,7 @@ export function unreachable(url: string, cause: unknown, mayHaveArrived: boolean
   const name = typeof code === 'string' ? code : undefined
   const tlsProblem = mayHaveArrived ? undefined : tlsProblemOf(url, name ?? '', message)
   if (tlsProblem !== undefined) return new GoKeyDbError(tlsProblem, { code: 'tls_failed', outcome: 'unchanged', cause })
-  return new GoKeyDbError(`no answer from ${url} (${name ?? message})`, {
+  return new GoKeyDbError(`no response from ${url} (${name ?? message})`, {
     code: 'unreachable',
     outcome: mayHaveArrived ? 'unknown' : 'unchanged',
     cause

@@ -245,7 +245,7 @@ export class Joiner {
         fail(failures)
       }
       if (rest !== '' && !rest.startsWith('{')) throw unexpectedAnswer('it is not JSON', 'unknown')
-      if (flight.openCount > 0) throw unreachable(node.url, new Error('its answer is not complete'), true)
+      if (flight.openCount > 0) throw unreachable(node.url, new Error('its response is not complete'), true)
     } catch (cause) {
       if (signal.aborted) nodes.abandoned(node, sentMs)
       const error = errorOf(cause)

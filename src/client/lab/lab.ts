@@ -25,7 +25,7 @@ export const FAULTS_MAX = 200
 const IN_FLIGHT_MS = 100
 
 const STATE_BY_KIND = { kill: 'killed', freeze: 'frozen', cut: 'cut' } as const
-const BEGUN = { kill: 'is killed', freeze: 'is frozen', cut: 'is cut off' } as const
+const BEGUN = { kill: 'is killed', freeze: 'is frozen', cut: 'is isolated' } as const
 const ENDED = { kill: 'is started again', freeze: 'is thawed', cut: 'is reconnected' } as const
 
 /** `running` means that the node's ports are listening. */
@@ -202,7 +202,7 @@ export class Lab {
     if (state === 'running' || (state === 'starting' && kind === 'kill')) return undefined
     return state === 'starting'
       ? `${node} is still starting; try again in a moment`
-      : `${node} is ${state === 'cut' ? 'cut off' : state}; repair it first`
+      : `${node} is ${state === 'cut' ? 'isolated' : state}; repair it first`
   }
 
   #strike(lasting: Lasting): void {

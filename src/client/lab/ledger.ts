@@ -41,7 +41,7 @@ export class Ledger {
     if (found !== value)
       this.#violate(
         'stale',
-        `${node} answered that ${key} ${stateOf(found)}, after ${writer} had acknowledged its write`
+        `${node} reported that ${key} ${stateOf(found)}, after ${writer} had acknowledged its write`
       )
   }
 
@@ -55,7 +55,7 @@ export class Ledger {
       else this.#violate('lost', `${key} ${stateOf(found)}, although ${node} acknowledged its write`)
     } else if (outcome === 'refused') {
       if (found === undefined) this.#counts.stayedAbsent++
-      else this.#violate('phantom', `${key} exists, although ${node} refused its write as "unchanged"`)
+      else this.#violate('phantom', `${key} exists, although ${node} rejected its write as "unchanged"`)
     }
   }
 

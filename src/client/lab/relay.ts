@@ -7,7 +7,7 @@ const ANSWER_MS_MAX = 5000
 
 const SILENT: LabAnswer = {
   kind: 'failed',
-  detail: { code: 'change_unknown', reason: '"gokeydb local" does not answer; it may be suspended' }
+  detail: { code: 'change_unknown', reason: '"gokeydb local" does not respond; it may be suspended' }
 }
 const OVERLOADED: LabAnswer = {
   kind: 'failed',

@@ -72,7 +72,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
     ...options
   }: GoKeyDbLevelOptions<K, V>) {
     if (!Number.isInteger(database) || database < 1 || database > DATABASE_MAX)
-      throw new TypeError(`database must be a whole number from 1 to ${DATABASE_MAX}`)
+      throw new TypeError(`database must be an integer from 1 to ${DATABASE_MAX}`)
     const backend = new HttpBackend({ urls, token, certificate, ca, timeoutMs })
     super(MANIFEST, options)
     this.database = database
@@ -164,7 +164,10 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
         operations: keys.map((key) => ({ op: 'get', key: storedKeyOf(key) }))
       })
       if (answer.kind === 'committed' && answer.results?.length === keys.length) return answer.results
-      throw new GoKeyDbError('the answer to a read has no results', { code: 'unexpected_answer', outcome: 'unchanged' })
+      throw new GoKeyDbError('the response to a read has no results', {
+        code: 'unexpected_answer',
+        outcome: 'unchanged'
+      })
     } catch (error) {
       if (!(error instanceof GoKeyDbError) || error.code !== 'operation_invalid' || keys.length === 1) throw error
       const half = keys.length >> 1

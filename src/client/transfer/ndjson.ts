@@ -144,7 +144,7 @@ function collectionIn(json: JsonObject, place: Omit<Entry, 'value'>): Collection
   if (type === undefined || type === 'string') return `"type" must be one of ${VALUE_TYPES.slice(1).join(', ')}`
   const { elements: given, part: number = 0, more = false, lastId, maxDeletedId = '0-0', addedCount } = json
   if (!Array.isArray(given)) return '"elements" must be a list'
-  if (!isWhole(number) || typeof more !== 'boolean') return '"part" must be a whole number, and "more" true or false'
+  if (!isWhole(number) || typeof more !== 'boolean') return '"part" must be an integer, and "more" true or false'
   const hasHistory = type === 'stream' && !more
   if (given.length === 0 && !hasHistory) return '"elements" must not be empty'
   if (
@@ -185,9 +185,9 @@ export function entryIn(line: string): Entry | CollectionLine | string {
   const key = bytesIn(json['key'], json['keyEncoding'], 'key', 'keyEncoding')
   if (typeof key === 'string') return key
   const database = json['db'] ?? 0
-  if (!isWhole(database)) return '"db" must be a whole number'
+  if (!isWhole(database)) return '"db" must be an integer'
   const expiresAtMs = json['expiresAt'] ?? undefined
-  if (expiresAtMs !== undefined && !isWhole(expiresAtMs)) return '"expiresAt" must be a whole number of ms since 1970'
+  if (expiresAtMs !== undefined && !isWhole(expiresAtMs)) return '"expiresAt" must be an integer (Unix time in ms)'
   if (isCollection) return collectionIn(json, { database, key, expiresAtMs })
   const value = bytesIn(json['value'], json['encoding'], 'value', 'encoding')
   return typeof value === 'string' ? value : { database, key, value, expiresAtMs }

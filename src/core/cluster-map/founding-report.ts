@@ -17,18 +17,18 @@ export function describeFounding(setup: FoundingSetup, { phase, record }: Foundi
   switch (phase.kind) {
     case 'waiting':
       return setup.role === 'first-listed'
-        ? `no other node of the configuration has connected yet; founding the cluster needs ${describeElectorate(setup, record)}`
-        : `waiting for ${first}, the first-listed node, to found the cluster`
+        ? `no other node of the configuration has connected yet; bootstrapping the cluster needs ${describeElectorate(setup, record)}`
+        : `waiting for ${first}, the first-listed node, to bootstrap the cluster`
     case 'proposing': {
       const missing = setup.names.filter((name) => name !== setup.ownName && !phase.acceptances.has(name))
       const why =
         record.contender === undefined
           ? ''
-          : `, since another cluster, ${record.contender}, was proposed earlier and may have been founded`
-      return `founding cluster ${phase.clusterId} needs ${describeElectorate(setup, record)}${why}; accepted so far: ${phase.acceptances.size}, missing: ${missing.join(', ')}`
+          : `, since another cluster, ${record.contender}, was proposed earlier and may have been bootstrapped`
+      return `bootstrapping cluster ${phase.clusterId} needs ${describeElectorate(setup, record)}${why}; accepted so far: ${phase.acceptances.size}, missing: ${missing.join(', ')}`
     }
     case 'promised': {
-      const founder = first === undefined || first === setup.ownName ? 'the node that founds it' : first
+      const founder = first === undefined || first === setup.ownName ? 'the node that bootstraps it' : first
       return `accepted cluster ${phase.clusterId}; waiting for its map. If this takes long, start ${founder}, or empty this node's data directory if that cluster was never used`
     }
     case 'gathering':
@@ -60,13 +60,13 @@ function describeGathering(setup: FoundingSetup, record: FoundingRecord, phase: 
   const hindered = fellows.find(({ status }) => status.obstacle !== '')
   const stranded = fellows.filter(({ status }) => status.isStranded).map(({ name }) => name)
   return [
-    `waiting to found a cluster of ${expected}: found ${shown}; ${missing > 0 ? missing : 'none'} missing`,
+    `waiting to bootstrap a cluster of ${expected}: found ${shown}; ${missing > 0 ? missing : 'none'} missing`,
     twin === undefined ? '' : `two nodes are named ${twin.name}, and count as one: give each its own --name`,
     obstacle === '' && hindered !== undefined ? `${hindered.name} says: ${hindered.status.obstacle}` : obstacle,
     isStranded ? describeStranded(setup, record, phase) : '',
     isStranded || stranded.length === 0
       ? ''
-      : `an interrupted founding binds ${stranded.join(', ')}, whose log says what to do`
+      : `an interrupted bootstrap binds ${stranded.join(', ')}, whose log says what to do`
   ]
     .filter((part) => part !== '')
     .join('; ')
@@ -79,10 +79,10 @@ function describeStranded({ ownPeer }: FoundingSetup, { promised }: FoundingReco
     .filter(({ proposer }) => !fellows.has(proposer))
     .map(({ proposer }) => map.members.find(({ peer }) => peer === proposer)?.name ?? proposer)
     .join(', ')
-  const what = `this node has agreed to found cluster ${map.clusterId} with ${gone}, which is gone and may have founded it`
+  const what = `this node has agreed to bootstrap cluster ${map.clusterId} with ${gone}, which is gone and may have bootstrapped it`
   return hasQuorums(map, new Set([ownPeer, ...fellows.keys()]))
     ? `${what}: start ${gone} again, or a new node in its place`
-    : `${what}: start the nodes of that cluster again (${map.members.map(({ name }) => name).join(', ')}). If their disks are lost for good, stop this node, empty its data directory, which holds no keys yet, and start it again`
+    : `${what}: start the nodes of that cluster again (${map.members.map(({ name }) => name).join(', ')}). If their disks are permanently lost, stop this node, empty its data directory, which holds no keys yet, and start it again`
 }
 
 const EXCERPT_LENGTH = 40

@@ -156,7 +156,7 @@ function answerProposal(
   const own = settledClusterId(state)
   if (state.phase.kind === 'member') return refused('founding_refused', `this node belongs to cluster ${own}`, own)
   if (setup.role === 'joiner' || setup.role === 'lone')
-    return refused('founding_refused', 'this node was told to join a cluster, not to found one')
+    return refused('founding_refused', 'this node was told to join a cluster, not to bootstrap one')
   if (setup.role === 'expecting')
     return refused('founding_refused', 'this node was started with --expect, not with the configuration file')
   if (configuration !== setup.configuration) {
@@ -204,7 +204,7 @@ function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: Clu
     refuse(
       peer,
       'founding_withdrawn',
-      `cluster ${clusterId} will not be founded: this node belongs to cluster ${phase.clusterId}`,
+      `cluster ${clusterId} will not be bootstrapped: this node belongs to cluster ${phase.clusterId}`,
       clusterId
     )
   ]

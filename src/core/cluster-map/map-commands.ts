@@ -95,7 +95,7 @@ function applyRaise(map: ClusterMap, clusterVersion: number, epoch: Epoch): MapS
   if (clusterVersion <= clusterVersionOf(map)) return unchanged(map)
   return epoch === map.epoch
     ? changed(map, { clusterVersion })
-    : refuse(map, 'outdated', 'the map has changed since its members promised the cluster version')
+    : refuse(map, 'outdated', 'the map has changed since its members agreed to the cluster version')
 }
 
 type Binding = MapCommand & { readonly kind: 'bind' | 'admit' }

@@ -60,7 +60,7 @@ export function foundMap(plan: FoundingPlan): ClusterMap {
   )
   assert(
     BUCKET_COUNT % partitionCount === 0,
-    'the first map would be refused by every other node: partitions must divide the buckets evenly'
+    'the first map would be rejected by every other node: partitions must divide the buckets evenly'
   )
   assert(
     replicaSets === undefined || replicaSets.length === partitionCount,
@@ -101,7 +101,7 @@ export function foundMap(plan: FoundingPlan): ClusterMap {
     ...(clusterVersion > 1 ? { clusterVersion } : {})
   }
   const problem = clusterMapProblem(map)
-  assert(problem === undefined, `the first map would be refused by every other node: ${problem}`)
+  assert(problem === undefined, `the first map would be rejected by every other node: ${problem}`)
   return map
 }
 

@@ -178,7 +178,7 @@ export const describeRequest = (request: SettingRequest): string => `"${request.
 export function describeSource({ source, node }: SettingRequest): string {
   switch (source) {
     case 'founding':
-      return 'the founding of the cluster'
+      return 'the bootstrap of the cluster'
     case 'file':
       return `the file of ${node ?? 'a node'}`
     case 'command':

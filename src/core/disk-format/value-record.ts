@@ -76,7 +76,7 @@ export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredVa
  * @throws {DecodeError}
  */
 export function decodeValueHead(key: Uint8Array, record: Uint8Array): StoredValue {
-  if (isHole(record)) throw new DecodeError(`${describeKey(key)}: this copy has no bytes of the value`)
+  if (isHole(record)) throw new DecodeError(`${describeKey(key)}: this replica has no bytes of the value`)
   return decodeFields(key, record)
 }
 

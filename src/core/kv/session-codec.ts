@@ -57,7 +57,7 @@ function writeAnswers(writer: Writer, outcomes: Outcomes): void {
 
 function readAnswers(reader: Reader, outcomes: Outcomes): void {
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field > outcomes.count) throw new DecodeError('an answer to a command that the session does not have')
+    if (field > outcomes.count) throw new DecodeError('a result for a command that the session does not have')
     outcomes.setAnswer(outcomes.sequenceAt(field - 1), answerOf(reader.bytes()))
   }
 }

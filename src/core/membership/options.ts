@@ -165,7 +165,7 @@ export function membershipOptionProblems(options: MembershipOptions): readonly s
     const minimum = zeroAllowed.has(name) ? 0 : 1
     const maximum = maximumByName[name] ?? Number.MAX_SAFE_INTEGER
     if (!Number.isSafeInteger(value) || value < minimum || value > maximum) {
-      problems.push(`${name} must be a whole number from ${minimum} to ${maximum}, got ${value}`)
+      problems.push(`${name} must be an integer from ${minimum} to ${maximum}, got ${value}`)
     }
   }
   // A helper sends a nack to report that the target has not acked its ping.

@@ -58,7 +58,7 @@ export function balance<Member>({
   preferredZone,
   avoids = () => false
 }: BalanceInput<Member>): Member[][] {
-  assert(members.length > 0 && replicaCount > 0, 'there must be a member and a copy to place')
+  assert(members.length > 0 && replicaCount > 0, 'there must be a member and a replica to place')
   assert(new Set(members).size === members.length, 'members must be different')
   assert(
     partitions.every((replicas) => new Set(replicas).size === replicas.length),

@@ -55,7 +55,7 @@ export class Interruption extends Error {
 export const replyTooLarge = (bytesMax: number): LimitError =>
   new LimitError(
     `the reply would have more than ${Math.floor(bytesMax / 2 ** 20)} MiB`,
-    'ask for fewer elements at once, with a range, a count or a scan'
+    'request fewer elements at once, with a range, a count or a scan'
   )
 
 export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value'

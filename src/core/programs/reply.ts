@@ -87,7 +87,7 @@ export function decodeReply(text: ByteString): Reply {
   }
   const next = (): Reply => {
     const [type, end] = [text[at], text.indexOf('\r\n', at)]
-    if (end < 0) throw new DecodeError('a reply is cut off')
+    if (end < 0) throw new DecodeError('a reply is truncated')
     const line = text.slice(at + 1, end)
     const number = Number(line)
     at = end + 2

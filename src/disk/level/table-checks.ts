@@ -79,7 +79,7 @@ export class TableChecks {
       if (!existsSync(ignoreFile))
         throw new DiskError(
           'corrupt',
-          `${damaged(this.#directory, new Error(reason)).message}. If it has the only copy, create the file ${ignoreFile}, start the node, and back up what can be read: keys may be missing or out of date`
+          `${damaged(this.#directory, new Error(reason)).message}. If it has the only replica, create the file ${ignoreFile}, start the node, and back up what can be read: keys may be missing or out of date`
         )
       this.#log.error('a table of the database is damaged, so keys may be missing or out of date', { reason })
     }

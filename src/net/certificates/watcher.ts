@@ -119,8 +119,8 @@ export class CredentialsWatcher {
     const [fromMs, toMs, nowMs] = [Date.parse(validFrom), Date.parse(validTo), Date.now()]
     const advice = `replace "${paths.cert}" and its key; no restart is needed`
     if (nowMs < Date.parse(certificate.validFrom))
-      return `the TLS certificate is not valid before ${certificate.validFrom}, so clients may refuse it; check the clocks`
-    if (nowMs > toMs) return `${which} expired on ${validTo}, so clients refuse it; ${advice}`
+      return `the TLS certificate is not valid before ${certificate.validFrom}, so clients may reject it; check the clocks`
+    if (nowMs > toMs) return `${which} expired on ${validTo}, so clients reject it; ${advice}`
     return toMs - nowMs < Math.min(NEAR_MS_MAX, NEAR_SHARE * (toMs - fromMs))
       ? `${which} expires on ${validTo}; ${advice}`
       : undefined

@@ -110,7 +110,7 @@ export class CircuitRelay {
       const messages = lpStream(stream, { maxDataLength: ANSWER_BYTES_MAX })
       await messages.write(RESERVE, { signal })
       const status = statusOf((await messages.read({ signal })).subarray())
-      if (status !== STATUS_OK) throw new Error(`the relay answered with status ${status}`)
+      if (status !== STATUS_OK) throw new Error(`the relay responded with status ${status}`)
       await stream.close({ signal })
     } catch (error) {
       stream.abort(toError(error))

@@ -57,7 +57,7 @@ function reasonOf(error: unknown, message: string, timeoutMs: number): string {
   if (isWrongSecret(error)) return WRONG_SECRET
   if (isWrongIdentity(error)) return OTHER_NODE_ANSWERS
   if (name === 'TimeoutError' || name === 'AbortError' || /timeout|aborted/i.test(message))
-    return `no answer within ${timeoutMs} ms`
+    return `no response within ${timeoutMs} ms`
   if (name === 'EncryptionFailedError') {
     return `the other side closed the connection during the handshake (${message}); it may have too many connections, or not be a GoKeyDB node`
   }

@@ -117,7 +117,7 @@ class MuxedConnection extends WrappedConnection {
         this.abort(new Error('the other side sent more than its window allows'))
       else if (this.#updates.areDue) this.#requestFlush()
     } else if (this.writableNeedsDrain && ++this.#framesWhileFull > FRAMES_WHILE_FULL_MAX) {
-      this.abort(new Error('the other side sends requests, and does not read the answers'))
+      this.abort(new Error('the other side sends requests, and does not read the responses'))
     } else {
       this.writeBuffer.append(frame)
       if (this.writeBufferLength >= JOINED_BYTES_MAX) this.#flush()

@@ -117,7 +117,7 @@ export async function resolveName(source: string, service = systemNames): Promis
     } catch (thrown) {
       const { code } = thrown as NodeJS.ErrnoException
       if (code !== dns.NOTFOUND && code !== dns.NODATA)
-        error = `the name server gives no answer for ${host.value} (${code ?? messageOf(thrown)})`
+        error = `the name server gives no response for ${host.value} (${code ?? messageOf(thrown)})`
     }
   }
   await follow(source, undefined)

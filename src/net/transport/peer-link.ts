@@ -273,7 +273,7 @@ export class PeerLink implements ChannelHost {
       this.#connections.size === 1
     )
       return
-    this.#remove(connection, 'this connection does not answer, but a newer one does')
+    this.#remove(connection, 'this connection does not respond, but a newer one does')
     connection.abort(new Error('replaced by a newer connection'))
   }
 

@@ -96,7 +96,7 @@ class Answer {
         const remainingBytes = 1 + REASON_BYTES_MAX - bytes.length
         bytes = Buffer.concat([bytes, event.data.subarray(0, Math.min(remainingBytes, event.data.byteLength))])
         if (bytes[0] === ANSWER_OK) resolve()
-        else this.reason = new Error(`the receiver gave up: ${bytes.subarray(1).toString()}`)
+        else this.reason = new Error(`the receiver aborted: ${bytes.subarray(1).toString()}`)
       })
       stream.addEventListener('remoteCloseWrite', () => {
         reject(this.reason ?? new Error('the receiver closed the stream without confirming the end'))

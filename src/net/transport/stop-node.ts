@@ -72,7 +72,7 @@ async function roundTrip(connection: Connection, timeoutMs: number): Promise<voi
     })
     stream.send(new Uint8Array(PING_BYTES))
   })
-  stream.abort(new Error('the ping was answered')) // a connection takes only one ping at a time
+  stream.abort(new Error('the ping was acknowledged')) // a connection takes only one ping at a time
 }
 
 /** Closes a connection once its streams are flushed; resets it if that takes too long. */

@@ -51,7 +51,7 @@ export function admissionOf(
     const presence = presenceOf(holder.id)
     if (presence.kind === 'running')
       return taken(
-        `${held}, which is running: start this node under another name, unless that peer has only just failed; then wait, because this node keeps asking`
+        `${held}, which is running: start this node under another name, unless that peer has only just failed; then wait, because this node keeps retrying`
       )
     if (!holder.leaving) {
       if (presence.kind === 'awaited')

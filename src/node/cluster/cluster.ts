@@ -210,7 +210,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     ].filter((reason) => reason !== '')
     if (reasons.length > 0) return reasons.join('; ')
     return this.#options.hasNoCopies === true
-      ? 'no member with copies is connected'
+      ? 'no member with replicas is connected'
       : 'waiting for the coordinator to admit this node'
   }
 
@@ -647,7 +647,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const isFatal =
       this.#handshakes.mayJudge(from) &&
       (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
-    const text = `${name} refused this node: ${reason}`
+    const text = `${name} rejected this node: ${reason}`
     if (isFatal)
       this.#node.turn.fatal(
         code === 'disk_rolled_back' ? describeStaleDisk(text) : describeCopy(text, this.#options.name)

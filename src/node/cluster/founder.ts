@@ -161,7 +161,7 @@ export class Founder {
           if (effect.kind === 'found') {
             const { clusterId, members } = effect.map
             commit.afterUrgentFlush(() => {
-              log.info('this node has founded a cluster', {
+              log.info('this node has bootstrapped a cluster', {
                 clusterId,
                 members: members.map(({ name }) => name).join(' ')
               })

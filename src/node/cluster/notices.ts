@@ -97,7 +97,7 @@ export class Notices {
   /** Called when the first lookup of an address source is in flight. */
   sourceAsked(source: AddressSource, hasCluster: boolean): void {
     if (this.#onlyJoins && !hasCluster && source === LAN) this.#log.info(ONLY_JOINS)
-    this.#answers.set(source, source === LAN ? 'mDNS has not answered yet' : `${source} is not resolved yet`)
+    this.#answers.set(source, source === LAN ? 'mDNS has not responded yet' : `${source} is not resolved yet`)
   }
 
   /** Logs the result of resolving an address source, if it differs from the previous one. */
@@ -160,12 +160,12 @@ export class Notices {
 
   /** This node rejects a peer. The peer logs the reason as well, so either log explains why the two do not connect. */
   refusing(peer: PeerId, name: NodeName | undefined, code: RefusalCode, reason: string, hasNoCluster: boolean): void {
-    if (hasNoCluster) this.#obstacle = `${name ?? peer} was refused: ${reason}`
+    if (hasNoCluster) this.#obstacle = `${name ?? peer} was rejected: ${reason}`
     this.#once(`refuse ${peer} ${code} ${reason}`, () => {
       const count = code === 'not_invited' || code === 'version' ? ++this.#strangerCount : 0
-      if (count <= STRANGERS_LOGGED_MAX) this.#log.warn('refused a peer', { name, peer, code, reason })
+      if (count <= STRANGERS_LOGGED_MAX) this.#log.warn('rejected a peer', { name, peer, code, reason })
       else if (Number.isInteger(Math.log2(count)))
-        this.#log.warn('refused many peers for their invite or version; this is the last one', {
+        this.#log.warn('rejected many peers for their invite or version; this is the last one', {
           name,
           peer,
           code,
@@ -177,12 +177,12 @@ export class Notices {
 
   /** A peer rejects this node. */
   refused(by: PeerId, name: NodeName, code: RefusalCode, reason: string, isMember: boolean): void {
-    if (code === 'not_invited' && !isMember) this.#ownInviteProblem = `${name} refused this node: ${reason}`
+    if (code === 'not_invited' && !isMember) this.#ownInviteProblem = `${name} rejected this node: ${reason}`
     else if (code === 'name_taken') {
       this.#obstacle = `this node is no member and holds no data, because its name is bound to another peer id: ${reason}`
-    } else if (!isMember) this.#obstacle = `${name} refused this node: ${reason}`
+    } else if (!isMember) this.#obstacle = `${name} rejected this node: ${reason}`
     this.#once(`refused ${by} ${code} ${reason}`, () => {
-      this.#log.warn('this node was refused', { by: name, peer: by, code, reason })
+      this.#log.warn('this node was rejected', { by: name, peer: by, code, reason })
     })
   }
 
@@ -190,7 +190,7 @@ export class Notices {
   memberDuplicated(peer: PeerId, name: NodeName | undefined, copy: Multiaddr): void {
     this.#once(`doubled ${peer} ${copy}`, () => {
       this.#log.warn(
-        "a second process has the identity of a member that is alive: it runs on a copy of that member's data directory, and is refused; stop the copy, or keep it from reaching this cluster",
+        "a second process has the identity of a member that is alive: it runs on a copy of that member's data directory, and is rejected; stop the copy, or keep it from reaching this cluster",
         { name, peer, copy }
       )
     })
@@ -200,7 +200,7 @@ export class Notices {
   selfDuplicated(by: string, copy: Multiaddr): void {
     this.#once(`copy ${copy}`, () => {
       this.#log.warn(
-        "a second process has the identity of this node: it runs on a copy of this node's data directory, and members that know the original refuse it; stop the copy, or keep it from reaching this cluster",
+        "a second process has the identity of this node: it runs on a copy of this node's data directory, and members that know the original reject it; stop the copy, or keep it from reaching this cluster",
         { copy, by }
       )
     })

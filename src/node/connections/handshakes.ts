@@ -404,7 +404,7 @@ export class Handshakes {
       this.refuse(
         from,
         'cluster_full',
-        `${WITHOUT_COPIES_MAX} members without copies are connected here, which is the most; let further applications use connect()`
+        `${WITHOUT_COPIES_MAX} members without replicas are connected here, which is the most; let further applications use connect()`
       )
       this.#hangUpSoon(link, nowMs)
       return

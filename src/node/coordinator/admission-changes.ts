@@ -62,7 +62,8 @@ function revocation(
       reason: `several nodes have had the name ${node}; revoke one by its peer id: ${unrevoked.slice(0, NAMED_MAX).join(', ')}`
     }
   const peer = isId ? toPeerId(node) : (member?.peer ?? unrevoked[0] ?? named[0])
-  if (peer === self) return { code: 'change_refused', reason: 'a node cannot revoke itself: ask another member' }
+  if (peer === self)
+    return { code: 'change_refused', reason: 'a node cannot revoke itself: send the request to another member' }
   if (peer !== undefined) return { kind: 'revoke-node', peer, force }
   return {
     code: 'change_refused',

@@ -154,7 +154,7 @@ export class ChangeProblems {
       (partition) => partition.replicas.includes(member) && this.isWithoutQuorum(partition)
     )
     if (immovable !== undefined) {
-      return `${name} has a copy of partition ${map.partitions.indexOf(immovable)}, which cannot be moved, since it has no quorum while ${this.#absentVoters(map, immovable)} cannot be reached: start enough of them for a quorum first`
+      return `${name} has a replica of partition ${map.partitions.indexOf(immovable)}, which cannot be moved, since it has no quorum while ${this.#absentVoters(map, immovable)} cannot be reached: start enough of them for a quorum first`
     }
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const gone = others.filter(({ id }) => !isPresent(id))
@@ -166,7 +166,7 @@ export class ChangeProblems {
       (other) => this.#fullDisks.isFull(other)
     )
     if (unmovable !== undefined)
-      return `${name} has a copy of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one, or have free space for it: the health checks of the others say why`
+      return `${name} has a replica of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one, or have free space for it: the health checks of the others say why`
     if (presentCount >= Math.min(map.replicaCount, others.length)) return undefined
     return `without ${name} only ${presentCount} of ${map.replicaCount} replicas of each partition could be placed, since ${gone.map((each) => each.name).join(', ')} cannot be reached`
   }
@@ -202,7 +202,7 @@ export class ChangeProblems {
     const { at } = stuck
     const absent = absentNames(map, stuck.absent, () => false)
     return (
-      `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? `move its copies to other nodes: gokeydb leave HOST:PORT -node=${member.name}` : `start ${absent.join(', ')}, or wait until its copies work again`}. ` +
+      `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? `move its replicas to other nodes: gokeydb leave HOST:PORT -node=${member.name}` : `start ${absent.join(', ')}, or wait until its replicas work again`}. ` +
       `Or revoke it with --force, and if the quorum cannot come back: gokeydb recover HOST:PORT --lost ${[member.name, ...absent].join(',')}`
     )
   }

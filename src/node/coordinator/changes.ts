@@ -241,7 +241,10 @@ export class Changes {
     if (isRevocation && applyMapCommand(map, command).outcome === 'unchanged') return { kind: 'done' }
     return {
       kind: 'lapsed',
-      detail: { code: 'change_unknown', reason: "the client's rights ended while the change was under way" }
+      detail: {
+        code: 'change_unknown',
+        reason: "the client's permissions were invalidated while the change was in progress"
+      }
     }
   }
 
@@ -282,7 +285,7 @@ export class Changes {
       command.kind === 'admit' && (peer === undefined || memberByPeer(map, peer) !== undefined)
     const isOwnZone = command.kind === 'zone' && command.peer === (peer ?? this.#node.options.peer)
     if (!isAdmissionByMember && !isOwnZone && !ASKABLE.includes(command.kind))
-      return { kind: 'refused', code: 'outdated', reason: `clients may not ask for "${command.kind}"` }
+      return { kind: 'refused', code: 'outdated', reason: `clients may not request "${command.kind}"` }
     // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
     // that the requested change is already made, or is impossible.
     if (command.kind === 'recover' ? this.#node.replicas.isMapChanging : this.#node.replicas.isMapOutdated)

@@ -42,7 +42,7 @@ export class CoordinatorClient {
   /** The coordinator gives all its clients of one turn the same response, so they share the report. */
   readonly #reportOf = memoized(({ plan }: Answered<'plan'>) => {
     const { map } = this.#node.cluster
-    assert(map !== undefined, 'only a node with a map asks for the plan')
+    assert(map !== undefined, 'only a node with a map requests the plan')
     return planReport(plan, map)
   })
 
@@ -235,18 +235,18 @@ export class CoordinatorClient {
       const isOne = absent.length === 1
       const start = `${absent.join(', ')} cannot be reached, and without ${isOne ? 'it' : 'one of them'} the cluster map has no quorum; start ${isOne ? 'it' : 'one'} again, with the disk it had`
       return this.#isWithoutMembers
-        ? `${start}. This node was not admitted yet and has no copies, so it cannot go on without ${isOne ? 'that member' : 'those members'}: if ${isOne ? 'that disk' : 'none of those disks'} can${isOne ? 'not' : ''} be read any more, the data is lost; start this node as a new cluster, with an empty data directory`
+        ? `${start}. This node was not admitted yet and has no replicas, so it cannot continue without ${isOne ? 'that member' : 'those members'}: if ${isOne ? 'that disk' : 'none of those disks'} can${isOne ? 'not' : ''} be read any more, the data is lost; start this node as a new cluster, with an empty data directory`
         : `${start}, or if ${isOne ? 'its disk' : 'none of their disks'} can${isOne ? 'not' : ''} be read any more: gokeydb recover HOST:PORT --lost ${absent.join(',')}`
     }
     if (member !== undefined && !health.isRunning(member.id) && health.isPresent(member.id))
-      return `${member.name} does not answer, but other nodes have not confirmed yet that it is gone: try again in a few seconds`
+      return `${member.name} does not respond, but other nodes have not confirmed yet that it is gone: try again in a few seconds`
     const replica = this.#node.replicas.get(SYSTEM_PARTITION)
     return replica !== undefined && replica.master === undefined
       ? 'no coordinator is elected, although enough members run: some of them may not reach each other ("gokeydb members" on each shows which)'
-      : 'the coordinator did not answer in time'
+      : 'the coordinator did not respond in time'
   }
 }
 
 const RECOVERY_OPEN =
-  'the nodes that are left have not agreed yet which copies to continue from: run the same command again in a minute'
+  'the nodes that are left have not agreed yet which replicas to continue from: run the same command again in a minute'
 const NO_CLUSTER = { code: 'not_ready', reason: 'it belongs to no cluster yet' } as const

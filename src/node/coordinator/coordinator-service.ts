@@ -99,7 +99,7 @@ export class CoordinatorService implements ChangeReview {
           ? {
               kind: 'refused',
               code: 'outdated',
-              reason: `the token ${command.name} is newer than the map of the node that was asked; try again`
+              reason: `the token ${command.name} is newer than the map of the node that received the request; try again`
             }
           : command
       }
@@ -124,7 +124,7 @@ export class CoordinatorService implements ChangeReview {
           return {
             kind: 'refused',
             code: 'placement_impossible',
-            reason: 'its disk hangs, or it cannot be reached, so its copies cannot be moved'
+            reason: 'its disk hangs, or it cannot be reached, so its replicas cannot be moved'
           }
         return { kind: 'lose', member: command.member }
       default:

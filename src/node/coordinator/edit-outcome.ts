@@ -62,7 +62,7 @@ function acceptedOutcome(requests: readonly SettingRequest[], edit: SettingReque
     ...(edit.leaving.length === 0
       ? []
       : [
-          `it takes back "gokeydb leave" for ${edit.leaving.join(', ')}, because cluster.master_slaves places copies on ${edit.leaving.length === 1 ? 'that node' : 'those nodes'}`
+          `it takes back "gokeydb leave" for ${edit.leaving.join(', ')}, because cluster.master_slaves places replicas on ${edit.leaving.length === 1 ? 'that node' : 'those nodes'}`
         ]),
     ...(edit.missing.length === 0
       ? []
@@ -82,6 +82,6 @@ function whyDropped(edit: SettingRequest | undefined, newest: SettingRequest | u
   const first = `this edit was first proposed by ${edit.node ?? 'a node'}`
   if (edit.state === 'cancelled') return `${first}, and its plan was cancelled by "gokeydb scale cancel"`
   if (edit.state === 'overruled')
-    return `${first}, and after that, members of its groups were asked to leave: ${edit.leaving.join(', ')}`
+    return `${first}, and after that, members of its groups were told to leave: ${edit.leaving.join(', ')}`
   return `${first}, and ${describeRequest(newest)} is newer`
 }

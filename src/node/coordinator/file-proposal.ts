@@ -79,7 +79,7 @@ export class FileProposal {
   #reportName(value: string): void {
     const kept = this.#node.cluster.map?.clusterName
     if (kept === undefined || kept === value) return
-    const detail = `a cluster keeps the name with which it was founded; this node stays a member, but a new node cannot join with this file: set cluster.name to ${kept} again`
+    const detail = `a cluster keeps the name with which it was bootstrapped; this node stays a member, but a new node cannot join with this file: set cluster.name to ${kept} again`
     this.#node.log.warn(MESSAGES.dropped, { setting: 'name', value, outcome: 'dropped', detail })
   }
 
@@ -116,7 +116,7 @@ export class FileProposal {
         this.#checkAtMs = nowMs + CHECK_EVERY_MS
         if (answer !== undefined) this.#answered(answer, file.values)
         else if (!this.#isSilenceLogged)
-          this.#node.log.warn('an edit of the configuration file is not answered yet, and is proposed again', {
+          this.#node.log.warn('an edit of the configuration file has no response yet, and is proposed again', {
             reason: NO_ANSWER
           })
         this.#isSilenceLogged = answer === undefined
@@ -136,7 +136,7 @@ export class FileProposal {
       ({ setting }) => this.#outcomes.get(setting)?.outcome === 'accepted' && present[setting] === values[setting]
     )
     for (const { setting } of completed)
-      log.info('an edit of the configuration file is carried out completely', { setting, value: values[setting] })
+      log.info('an edit of the configuration file has been fully applied', { setting, value: values[setting] })
     if (completed.length > 0) this.#keep(this.#edits.filter((edit) => !completed.includes(edit)))
     if (this.#edits.length === 0) return false
     const { plan } = map

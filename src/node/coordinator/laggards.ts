@@ -72,8 +72,8 @@ export class Laggards {
     if (isFull) return `the disk of ${name} is nearly full`
     const position = map.partitions.findIndex((partition) => partition.id === id)
     return unusable.includes(member)
-      ? `${name} has no usable copy of partition ${position}`
-      : `${name} does not answer the master of partition ${position}`
+      ? `${name} has no usable replica of partition ${position}`
+      : `${name} does not respond to the master of partition ${position}`
   }
 
   /**

@@ -32,7 +32,7 @@ export class OwnZones {
       const member = map && memberByPeer(map, options.peer)
       const differs = member !== undefined && !hasSameZones(member, options)
       if (differs && !this.#differs)
-        log.info('this node asks the cluster to record its new zone or preferred zone', { ...zonesOf(options) })
+        log.info('this node requests that the cluster record its new zone or preferred zone', { ...zonesOf(options) })
       this.#map = map
       this.#differs = differs
     }

@@ -177,7 +177,7 @@ export class Recovery {
       .map(({ id }) => id)
     return absent.length === 0
       ? undefined
-      : `${names(absent)} cannot be reached either, and may have the only copy of some keys: start ${absent.length > 1 ? 'them' : 'it'}, or declare ${absent.length > 1 ? 'them' : 'it'} lost as well`
+      : `${names(absent)} cannot be reached either, and may have the only replica of some keys: start ${absent.length > 1 ? 'them' : 'it'}, or declare ${absent.length > 1 ? 'them' : 'it'} lost as well`
   }
 
   /**

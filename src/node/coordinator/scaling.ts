@@ -359,7 +359,7 @@ export class Scaling {
       // change hundreds of times a second (simulator, --scaling 4).
       const refusing = refusedBy(target)
       if (refusing !== undefined) {
-        progress.waitingFor = `${nameOf(map, refusing)} can take no copy: its disk is nearly full or cannot be read, or a master does not hear from it`
+        progress.waitingFor = `${nameOf(map, refusing)} can take no replica: its disk is nearly full or cannot be read, or a master does not hear from it`
         continue
       }
       if (misplaced.length > 0) {
@@ -613,7 +613,7 @@ export class Scaling {
       const newcomer = replicas.find((member) => !hasDesiredRole(report, rolesOf(replicas), member))
       if (newcomer !== undefined) return `partition ${position} is being copied to ${nameOf(map, newcomer)}`
       if (!hasSameRoles(report, rolesOf(replicas)))
-        return `partition ${position} still has a copy that it should not have`
+        return `partition ${position} still has a replica that it should not have`
     }
     return 'the next change of the cluster map'
   }

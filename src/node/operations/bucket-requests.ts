@@ -69,7 +69,7 @@ export function coverageProblem(buckets: BucketRange, last: Bucket): KvErrorDeta
   if (last >= buckets.first && last <= buckets.last) return undefined
   return {
     code: 'internal',
-    reason: `a replica was asked about the buckets ${buckets.first} to ${buckets.last}, and answered for those up to ${last}`
+    reason: `a replica was queried for the buckets ${buckets.first} to ${buckets.last}, and responded for those up to ${last}`
   }
 }
 

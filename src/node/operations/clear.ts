@@ -191,7 +191,11 @@ export class Clearing {
     take: (result: StoreResult) => KvErrorDetail | undefined
   ): void {
     if (options === undefined)
-      done({ code: 'overloaded', reason: 'the deadline passed before all partitions were asked', retryAfterSeconds: 1 })
+      done({
+        code: 'overloaded',
+        reason: 'the deadline passed before all partitions were contacted',
+        retryAfterSeconds: 1
+      })
     else
       this.#node.gateway.command(
         bucket,
@@ -221,7 +225,7 @@ export class Clearing {
 
 const unexpected = ({ kind }: StoreResult): KvErrorDetail => ({
   code: 'internal',
-  reason: `a replica answered a clear with "${kind}"`
+  reason: `a replica responded to a clear with "${kind}"`
 })
 
 function lanesOf({ first, last }: BucketRange): BucketRange[] {

@@ -121,7 +121,7 @@ export class ExportCalls {
           else sendQuery(this.#node, peer, { id, bucket: toBucket(0), query, timeoutMs })
         },
         giveUp: () =>
-          tell(failure({ code: 'read_timeout', reason: 'the node that holds the export has not answered' })),
+          tell(failure({ code: 'read_timeout', reason: 'the node that holds the export has not responded' })),
         settle: (result) => tell(answerOf(result))
       },
       turn.nowMs
@@ -135,7 +135,7 @@ function answerOf(result: RequestResult): ExportAnswer {
       ? failure({ code: 'overloaded', reason: result.reason, retryAfterSeconds: 1 })
       : gone(result.reason)
   if (result.kind !== 'query' || result.result.kind !== 'held')
-    return failure({ code: 'internal', reason: `a node answered the read of an export with "${result.kind}"` })
+    return failure({ code: 'internal', reason: `a node responded to the read of an export with "${result.kind}"` })
   const { keys, checksum, cursor } = result.result
   return { kind: 'page', keys, checksum, cursor }
 }

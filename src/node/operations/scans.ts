@@ -112,7 +112,7 @@ function requestProblem({
   if (hasNumericCursor === true && order !== 'any')
     return { code: 'bad_request', field: 'order', reason: `a numeric cursor needs the order "any", not "${order}"` }
   if (!Number.isInteger(limit) || limit < 1 || limit > SCAN_LIMIT_MAX)
-    return { code: 'bad_request', field: 'limit', reason: `${limit} is not a whole number from 1 to ${SCAN_LIMIT_MAX}` }
+    return { code: 'bad_request', field: 'limit', reason: `${limit} is not an integer from 1 to ${SCAN_LIMIT_MAX}` }
   return (
     databaseProblem(database) ??
     boundProblem('prefix', prefix) ??

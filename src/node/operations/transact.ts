@@ -92,7 +92,7 @@ export function failureOf(result: StoreResult): Failed {
     default:
       return {
         kind: 'failed',
-        detail: { code: 'internal', reason: `a replica answered a write with "${result.kind}"` }
+        detail: { code: 'internal', reason: `a replica responded to a write with "${result.kind}"` }
       }
   }
 }

@@ -610,7 +610,7 @@ export class PeerManager implements PeerHealth {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
       this.#reachedIndirectly(peer)
       if (!this.#silences.shouldHangUp(peer, this.#nowMs)) continue
-      log.warn('a member that is alive does not answer on its connection: closing the connection and dialling again', {
+      log.warn('a member that is alive does not respond on its connection: closing the connection and dialling again', {
         name: this.#membership.get(peer)?.record.name,
         peer
       })

@@ -15,7 +15,7 @@ export function unsearched(
   if (locked !== undefined) return `the node at ${locked.multiaddr} has another secret, and may belong to a cluster`
   const [source] = unanswered
   if (source !== undefined)
-    return `there is no answer yet from ${source === LAN ? 'mDNS' : `the name server for ${source}`}`
+    return `there is no response yet from ${source === LAN ? 'mDNS' : `the name server for ${source}`}`
   for (const address of addresses) {
     if (address.state === 'untried') return `${address.multiaddr} has not been tried yet`
     if (address.state === 'connected' && !isIntroduced(address.peer))

@@ -621,7 +621,7 @@ function unreadable({ key, value }: DiskEntry, cause: unknown): unknown {
   } catch {
     return new DiskError(
       'corrupt',
-      `a record of the node itself is damaged (${cause.message}), and this node must not go on without it. ${START_AS_NEW_NODE}`,
+      `a record of the node itself is damaged (${cause.message}), and this node must not continue without it. ${START_AS_NEW_NODE}`,
       { cause }
     )
   }

@@ -518,7 +518,7 @@ export class Repairs implements RecordRepairs {
   #noteLost(job: Job, ids: readonly string[], hole: Uint8Array): void {
     if (this.#lost.get(job.text) === undefined) {
       this.counts.lost++
-      this.#log('error', 'a value is damaged on every node that has a copy; "gokeydb scrub" lists such keys', job)
+      this.#log('error', 'a value is damaged on every replica; "gokeydb scrub" lists such keys', job)
     }
     this.#lost.set(job.text, { bucket: job.bucket, key: job.key, ids, hole, atMs: this.#node.turn.nowMs })
   }

@@ -4,7 +4,10 @@ import type { AppliedCommand } from '../../core/kv/index.js'
 import { failed } from './pending-request.js'
 import type { RequestResult, PendingWrite } from './pending-request.js'
 
-const ASKED_AGAIN = failed('mastership_lost', 'the same write was sent again, and the answer goes to the later request')
+const ASKED_AGAIN = failed(
+  'mastership_lost',
+  'the same write was sent again, and the response goes to the later request'
+)
 const LATE = failed('mastership_lost', 'the deadline passed before a quorum had the write')
 
 /**

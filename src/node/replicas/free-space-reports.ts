@@ -35,7 +35,7 @@ export class FreeSpaceReports {
     if (freeSpace === 'ample') this.#log.info("this node's disk has free space again", { freeBytes })
     else if (freeSpace === 'short' && this.#freeSpace === 'ample')
       this.#log.warn(
-        "this node's disk is nearly full: partitions that need this node for a quorum refuse to set keys until space is freed",
+        "this node's disk is nearly full: partitions that need this node for a quorum reject writes that set keys until space is freed",
         { freeBytes }
       )
     else if (freeSpace === 'none' && !this.#wasFull)

@@ -97,7 +97,9 @@ export function failed(code: KvFailureCode, reason: string, master?: MemberId): 
 export function notMaster(master: MemberId | undefined): RequestResult {
   return failed(
     'not_master',
-    master === undefined ? 'the partition has no master at the moment' : 'the replica that was asked is not the master',
+    master === undefined
+      ? 'the partition has no master at the moment'
+      : 'the replica that received the request is not the master',
     master
   )
 }

@@ -74,7 +74,7 @@ export class RecoveredGroups {
     const salvage = replica?.damagedBoot?.salvage
     if (replica === undefined || salvage === undefined) return false
     const { replicas, commit, log } = this.#parts
-    log.error('a recovery continues from a copy with a damaged log, so some of the newest writes may be missing', {
+    log.error('a recovery continues from a replica with a damaged log, so some of the newest writes may be missing', {
       partition: replica.partition,
       wholeUpTo: salvage.whole.index,
       reason: replica.failure
@@ -176,10 +176,10 @@ export class RecoveredGroups {
     // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyPace`) has to
     // finish first.
     if (replica.serves && replica.group.hasUnapplied)
-      return `the copy of partition ${replica.partition} here is still applying its log`
+      return `the replica of partition ${replica.partition} here is still applying its log`
     if (!this.mayHaveLastKeys(replica)) return undefined
     this.#outdated.add(replica)
-    return `the copy of partition ${replica.partition} here may have the last keys of partitions that were split off`
+    return `the replica of partition ${replica.partition} here may have the last keys of partitions that were split off`
   }
 
   /** Applies and stores the rest of a replica's log. @returns whether its state is still complete, and can be read */
@@ -220,9 +220,9 @@ export class RecoveredGroups {
       return
     }
     if (pieces.length === 0)
-      log.warn('no copy of a partition is left: it starts again, without keys', { partition: id })
+      log.warn('no replica of a partition is left: it starts again, without keys', { partition: id })
     else
-      log.warn('no copy of a partition is left: it continues from copies that are older than a split or merge', {
+      log.warn('no replica of a partition is left: it continues from replicas that are older than a split or merge', {
         partition: id,
         from: sources.map(({ partition }) => partition).join()
       })

@@ -314,7 +314,7 @@ export class Replica {
   recover(term: Term, nowMs: number): void {
     const { lastIndex, commitIndex } = this.#group
     if (this.#failure !== undefined || !this.#touch().recover(term, nowMs)) return
-    this.#parts.log.warn('a group has lost its quorum for good, and continues from the copy on this node', {
+    this.#parts.log.warn('a group has lost its quorum permanently, and continues from the replica on this node', {
       partition: this.partition,
       lastIndex,
       commitIndex
@@ -792,7 +792,7 @@ export class Replica {
     if (appliedIndex < this.#durableApplied) return // the disk has lost a newer state that was durable
     this.#parts.log.info(
       isRepaired
-        ? 'a replica goes on after a repair'
+        ? 'a replica continues after a repair'
         : 'a replica has read its state from its own disk again, since no master sent one',
       { partition: this.partition, index: appliedIndex }
     )
@@ -808,7 +808,7 @@ export class Replica {
    * restart, it stops at the same entry again.
    */
   #holdBefore({ index }: LogEntry): void {
-    this.#parts.log.warn('a replica cannot carry out a split or merge, and waits for a snapshot', {
+    this.#parts.log.warn('a replica cannot execute a split or merge, and waits for a snapshot', {
       partition: this.partition,
       index
     })

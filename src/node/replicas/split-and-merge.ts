@@ -157,7 +157,7 @@ export class SplitAndMerge implements Neighbours {
     for (const { id, range } of map.partitions) {
       if (range.first < first || range.last > last) continue
       this.#parts.log.warn(
-        'a copy on this node missed a split: its keys of the split-off partition are deleted here, and that partition continues with its other copies',
+        'a replica on this node missed a split: its keys of the split-off partition are deleted here, and that partition continues with its other replicas',
         { right: id }
       )
       this.#parts.buckets.claim(id, range)
@@ -208,7 +208,7 @@ export class SplitAndMerge implements Neighbours {
     if (own.last > range.last && old.storedKeys !== 'none') {
       const heirs = this.#splitOffAfter(range.last, own)
       if (heirs[0]?.range.first !== range.last + 1 || !heirs.every(this.#isVacant))
-        return `the copy of partition ${receiver} here has missed a split, and cannot hand over its other keys yet`
+        return `the replica of partition ${receiver} here has missed a split, and cannot transfer its other keys yet`
     }
     for (const partition of this.#parts.buckets.others(range, receiver)) {
       const hasEnded =
@@ -233,7 +233,7 @@ export class SplitAndMerge implements Neighbours {
   freeBuckets(receiver: PartitionId, range: BucketRange): void {
     for (const partition of this.#parts.buckets.others(range, receiver)) {
       const other = this.#parts.replicas.get(partition)
-      assert(other !== undefined, '`bucketConflict` was asked before')
+      assert(other !== undefined, '`bucketConflict` was called before')
       this.#parts.replicas.retireWithoutBuckets(other)
     }
   }

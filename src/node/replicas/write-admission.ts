@@ -213,7 +213,7 @@ export class WriteAdmission {
     if (work.beganMs !== undefined && work.beganMs <= machine.counts.forgottenMs)
       return { kind: 'forgotten', forgottenMs: machine.counts.forgottenMs }
     if (work.epoch < this.#limits.services.revokedEpoch)
-      return refuse('misrouted', 'the node that was asked has not heard of the last revocation yet')
+      return refuse('misrouted', 'the node that received the request has not heard of the last revocation yet')
     return undefined
   }
 

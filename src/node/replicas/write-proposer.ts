@@ -267,7 +267,7 @@ export class WriteProposer implements ProgramProposer {
     const late = (): RequestResult =>
       failed(
         'not_master',
-        'the mastership was being handed over, or writes waited for a slave that catches up or for earlier writes',
+        'a leadership transfer was in progress, or writes waited for a slave that catches up or for earlier writes',
         this.#queue.replica.master
       )
     this.programs.expire(nowMs, late)

@@ -437,7 +437,7 @@ export class Gateway implements RequestOwner {
     this.#finish(request, {
       kind: 'failed',
       detail: mayHaveWritten
-        ? { code: 'write_unknown', reason: "the client's rights ended while the write was under way" }
+        ? { code: 'write_unknown', reason: "the client's permissions were invalidated while the write was in flight" }
         : detail
     })
     return true
@@ -581,7 +581,7 @@ export class Gateway implements RequestOwner {
 
   #resend(nowMs: number): void {
     this.#forwarded.forEachOverdue(nowMs, (request) => {
-      this.#abandon(request, 'no answer came in time')
+      this.#abandon(request, 'no response arrived in time')
     })
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
@@ -594,7 +594,7 @@ export class Gateway implements RequestOwner {
   /** A peer's reply to an inquiry: the requests with these ids are not pending there. */
   inquiryReply(from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): void {
     for (const request of this.#forwarded.takeReply(from, channel, ids, nowMs))
-      this.#abandon(request, 'the request or its answer was lost')
+      this.#abandon(request, 'the request or its response was lost')
   }
 
   /**

@@ -87,7 +87,7 @@ export class ReceivedRequests {
     const slot = this.#waiting.add(from, id)
     let isSettled = false
     const settle = (result: RequestResult): void => {
-      assert(!isSettled, 'a forwarded request is answered once')
+      assert(!isSettled, 'a forwarded request gets exactly one response')
       isSettled = true
       this.#waiting.remove(slot)
       this.#node.outbox.kv(from, {
@@ -172,7 +172,7 @@ export class ReceivedRequests {
       this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id, epoch } })
     }
     const giveUp = (): void =>
-      settle(failed('mastership_lost', 'the master did not answer the node that passed the write on'))
+      settle(failed('mastership_lost', 'the master did not respond to the node that forwarded the write'))
     this.#relayed.open({ peer: master, deadlineMs, attempt, giveUp, settle }, this.#node.turn.nowMs)
   }
 

@@ -44,7 +44,7 @@ export class ScrubRuns {
     if (map === undefined)
       return answer({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
     if (selfMember === undefined) {
-      const reason = 'this node holds no copies; ask one that does'
+      const reason = 'this node holds no replicas; send the request to one that does'
       return answer({ kind: 'failed', detail: { code: 'bad_request', field: 'address', reason } })
     }
     const timeMs = time.timeMs(nowMs)

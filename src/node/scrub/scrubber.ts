@@ -320,7 +320,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       else ledger.retryMs[bucket] = isFinal && outcome !== OUTCOME.agreed ? retryMs(COMPARE_RETRY_MS) : -Infinity
     }
     if (differing.length > 0)
-      log.error('the copy of a partition on this node differs from the others; "gokeydb scrub" tells more', {
+      log.error('the replica of a partition on this node differs from the others; "gokeydb scrub" tells more', {
         partition: replica.partition,
         buckets: differing.slice(0, 16).join(' ')
       })
@@ -340,8 +340,8 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     // Only agreement ends `OUTVOTED`. A later comparison may be undecided just because one of the majority is away.
     ledger.set(bucket, isVerdict ? UNCOMPARED : 0, isOutvoted ? DIFFERS | OUTVOTED : DIFFERS)
     const judgement = isOutvoted
-      ? 'a majority of the copies agrees on something else'
-      : 'no majority of the copies agrees'
+      ? 'a majority of the replicas agrees on something else'
+      : 'no majority of the replicas agrees'
     const reason = vote === MISCOUNTED ? miscount : judgement
     this.#findings.add({ kind: 'differing', state: 'open', bucket, record: undefined, reason })
     this.#counts.differences += Number(isNews)

@@ -85,14 +85,14 @@ export class VerifiedCopies {
     if (isRepeated && (turn.nowMs < (last.endedMs ?? 0) + RETRY_MS || repairs.openIn(range).length > 0)) return false
     const verification: Verification = { endedMs: undefined, isWhole: false, isOutdated: false, onWhole }
     this.#last.set(replica, verification)
-    log.info('a master verifies its copy before another one is deleted', { partition })
+    log.info('a master verifies its replica before another one is deleted', { partition })
     this.#scrubber.verify(partition, (outcome) => {
       verification.endedMs = turn.nowMs
       verification.isWhole = outcome === 'whole' || outcome === 'lost'
       if (verification.isWhole) verification.onWhole?.()
       else if (outcome === 'interrupted') this.#last.delete(replica)
       else {
-        log.warn('a copy is not deleted yet, because that of its master is damaged', { partition })
+        log.warn('a replica is not deleted yet, because that of its master is damaged', { partition })
         // No repair of single records will fix this replica, so another replica has to lead.
         if (isRepeated && repairs.openIn(range).length === 0) replica.readFailed('its verification has failed twice')
       }

@@ -13,7 +13,7 @@ import type { NodeView } from './reports.js'
  */
 const ELECTION_MS_MAX = 5000
 
-const ROLLED_BACK = `The disks of other members that had these writes were rolled back. The copies here are kept, but not read. ${START_AS_NEW_NODE}`
+const ROLLED_BACK = `The disks of other members that had these writes were rolled back. The replicas here are kept, but not read. ${START_AS_NEW_NODE}`
 
 /**
  * A node is ready if all of these hold:
@@ -116,7 +116,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
       ok: true,
       detail:
         map !== undefined && map.partitions.every((partition) => partition.replicas.length === 1)
-          ? 'every partition has only one copy'
+          ? 'every partition has only one replica'
           : `${replicas.queues.size} of ${reports.length} partitions have a replica here`
     }
   ]
@@ -141,7 +141,7 @@ export function admission(view: NodeView): { readonly ok: boolean; readonly deta
   const { cluster, options } = view
   if (options.hasNoCopies === true)
     return cluster.isWelcome
-      ? { ok: true, detail: 'a member without copies' }
+      ? { ok: true, detail: 'a member without replicas' }
       : { ok: false, detail: cluster.situation }
   return cluster.selfMember === undefined
     ? { ok: false, detail: lostVoterText(view) ?? cluster.situation }
@@ -187,8 +187,8 @@ function lostVoterText({ cluster: { map, notices }, options: { name }, health }:
 
 export const newcomerText = (missing: number | undefined): string =>
   missing === undefined || missing === 0
-    ? 'this node is new, and waits until the coordinator reports that no copies are missing'
-    : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
+    ? 'this node is new, and waits until the coordinator reports that no replicas are missing'
+    : `this node is new, and the cluster is still creating missing replicas (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
 /**
  * The text for when this node's configuration file places replicas here, but the cluster still follows an older file. A
@@ -198,7 +198,7 @@ export const newcomerText = (missing: number | undefined): string =>
 function olderFileText({ cluster: { map, selfMember }, peerManager }: NodeView): string {
   const name =
     map?.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'
-  return `this node's configuration file places copies here, but the cluster follows an older file; to move the copies here, copy the new file to ${name}, stop ${name}, and start it with: gokeydb -config=FILE -node=${name}`
+  return `this node's configuration file places replicas here, but the cluster follows an older file; to move the replicas here, copy the new file to ${name}, stop ${name}, and start it with: gokeydb -config=FILE -node=${name}`
 }
 
 /** The differences between the cluster and the configuration file that this node was started with. */
@@ -213,7 +213,7 @@ function fileNotes(view: NodeView): readonly string[] {
   if (isPlacedOnlyByOwnFile(view)) return [olderFileText(view)]
   if (map.partitions.length === origin.partitions) return []
   return [
-    `the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: a node asks the cluster for the number in cluster.nodes only after that key has been edited; "gokeydb scale ${origin.partitions}" changes the number now`
+    `the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: a node requests the number in cluster.nodes only after that key has been edited; "gokeydb scale ${origin.partitions}" changes the number now`
   ]
 }
 

@@ -29,7 +29,7 @@ export function targetsProblem(targets: readonly WatchTarget[]): KvErrorDetail |
   }
   for (const { database, kind, key } of targets.filter((target) => target !== ALL_KEYS)) {
     if (!Number.isInteger(database) || database < 0 || database > DATABASE_MAX)
-      return { code: 'bad_request', field: 'db', reason: `${database} is not a whole number from 0 to ${DATABASE_MAX}` }
+      return { code: 'bad_request', field: 'db', reason: `${database} is not an integer from 0 to ${DATABASE_MAX}` }
     if (kind === 'key' && key.length === 0) return { code: 'bad_request', field: 'key', reason: 'it must not be empty' }
     if (key.length > KEY_SIZE_BYTES_MAX)
       return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_SIZE_BYTES_MAX }

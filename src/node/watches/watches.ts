@@ -94,7 +94,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   }
 
   get timeline(): Timeline {
-    assert(this.#timeline !== undefined, 'watches are refused until the node has a map')
+    assert(this.#timeline !== undefined, 'watches are rejected until the node has a map')
     return this.#timeline
   }
 

@@ -201,7 +201,7 @@ const rate = (perSecond: number | undefined): string => (perSecond === undefined
 
 function ByNode({ report }: { readonly report: Report }): JSX.Element {
   return (
-    <Card title="By node" actions={remark('the node that the client asked')}>
+    <Card title="By node" actions={remark('the node that the client contacted')}>
       <Table
         label="Requests by node"
         rows={report.nodes}
@@ -211,7 +211,7 @@ function ByNode({ report }: { readonly report: Report }): JSX.Element {
             title: 'Node',
             cell: ({ name, rates }) => (
               <>
-                {name} {rates === null && <Badge tone="warning">no answer</Badge>}
+                {name} {rates === null && <Badge tone="warning">no response</Badge>}
               </>
             )
           },

@@ -84,13 +84,13 @@ export function Members(): JSX.Element {
             <p>
               {asked.replicas > 0 &&
                 `It hands its ${counted(asked.replicas, 'replica')} over to other nodes first. Until then you can let it stay. `}
-              A node that has left stops for good.
+              A node that has left stops permanently.
             </p>
           ) : (
             <Notice tone="warning">
               <p>
-                {asked.name} does not answer, so it counts as lost for good. Its replicas are rebuilt from the other
-                copies; if the configuration file places them, on a new node of the same name.
+                {asked.name} does not respond, so it counts as permanently lost. Its replicas are rebuilt from the other
+                members; if the configuration file places them, on a new node of the same name.
               </p>
             </Notice>
           )}

@@ -26,7 +26,7 @@ const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
   { title: 'Step', cell: ({ kind, partition }) => `${kind} partition ${partition}` },
   { title: 'Held by', cell: ({ from }) => from.join(', ') },
   { title: 'Then by', cell: ({ from, to }) => (from.join() === to.join() ? 'the same' : to.join(', ')) },
-  { title: 'To copy', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
+  { title: 'To transfer', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
 ]
 
 /** Changes the number of partitions: a dry run, then the plan's execution. */
@@ -145,7 +145,7 @@ function Summary({ plan: { steps, bytes, left, waitingFor } }: { readonly plan: 
   return (
     <Notice tone={waitingFor === '' ? 'info' : 'warning'}>
       <p>
-        It would take <b>{counted(steps.total, 'step')}</b> ({kinds.join(', ')}), and copy{' '}
+        It would take <b>{counted(steps.total, 'step')}</b> ({kinds.join(', ')}), and transfer{' '}
         <b>{bytes.total === 0 ? 'no data' : `about ${formatBytes(bytes.total)}`}</b>.
       </p>
       {waitingFor !== '' && <p>The plan would have to wait: {waitingFor}.</p>}

@@ -23,7 +23,7 @@ export function SecretDialog({ title, label, secret, onClose, children }: Props)
           () => false
         )
       : document.execCommand('copy')
-    setOutcome(isCopied ? 'Copied.' : 'The browser has refused. It is selected: copy it by hand.')
+    setOutcome(isCopied ? 'Copied.' : 'The browser denied clipboard access. The text is selected: copy it by hand.')
   }
   return (
     <Dialog title={title} onClose={onClose}>

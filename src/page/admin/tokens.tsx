@@ -57,7 +57,7 @@ export function Tokens({ ownName }: { readonly ownName: string }): JSX.Element {
       )
     },
     {
-      title: 'Rights',
+      title: 'Permissions',
       cell: (token) =>
         token.admin ? (
           <Badge tone="warning">administrator</Badge>
@@ -162,7 +162,7 @@ export function Tokens({ ownName }: { readonly ownName: string }): JSX.Element {
           onClose={end}
           onConfirm={() => revoke(doing.name)}
         >
-          <p>Clients that use it are refused from now on, and their watches end. This cannot be undone.</p>
+          <p>Clients that use it are rejected from now on, and their watches end. This cannot be undone.</p>
           {doing.name === ownName && (
             <Notice tone="warning">
               <p>You are signed in with this token, and will need another.</p>

@@ -105,7 +105,7 @@ async function follow(signal: AbortSignal): Promise<ApiError> {
     return unreachable('GET')
   } catch (thrown) {
     return stream.signal.aborted
-      ? new ApiError(0, 'silent', 'This node is silent: it is frozen, overloaded, or cut off from this browser.')
+      ? new ApiError(0, 'silent', 'This node is silent: it is frozen, overloaded, or unreachable from this browser.')
       : asApiError(thrown)
   } finally {
     clearTimeout(silence)

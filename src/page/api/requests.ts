@@ -92,8 +92,8 @@ export async function requestJson<Answer>(path: string, options: RequestOptions 
 
 export const unreachable = (method: string): ApiError =>
   method === 'GET' || method === 'HEAD'
-    ? new ApiError(0, 'unreachable', 'This node does not answer.', { outcome: 'unchanged' })
-    : new ApiError(0, 'unreachable', 'This node did not answer, so it is not known whether the change was made.', {
+    ? new ApiError(0, 'unreachable', 'This node does not respond.', { outcome: 'unchanged' })
+    : new ApiError(0, 'unreachable', 'This node did not respond, so it is not known whether the change was made.', {
         outcome: 'unknown'
       })
 
@@ -105,7 +105,7 @@ async function errorIn(response: Response): Promise<ApiError> {
   return new ApiError(
     response.status,
     'unexpected',
-    `The answer was ${response.status} ${response.statusText}, perhaps from a proxy in front of the node.`
+    `The response was ${response.status} ${response.statusText}, perhaps from a proxy in front of the node.`
   )
 }
 

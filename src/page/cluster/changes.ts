@@ -56,7 +56,7 @@ function planChanges(before: Seen['plan'], after: Seen['plan']): Change[] {
 const MEMBER_NEWS = {
   joined: ['ok', 'has joined', 'have joined'],
   alive: ['ok', 'is back', 'are back'],
-  suspect: ['warning', 'does not answer', 'do not answer'],
+  suspect: ['warning', 'does not respond', 'do not respond'],
   dead: ['critical', 'is declared dead', 'are declared dead'],
   left: ['warning', 'has shut down', 'have shut down'],
   revoked: ['warning', 'is revoked', 'are revoked'],
@@ -175,7 +175,7 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
     ...tell(
       'info',
       ({ was, is }) => without(is.arriving, was.arriving),
-      (node, partitions) => `Copying ${partitions} to ${node}`
+      (node, partitions) => `Transferring ${partitions} to ${node}`
     ),
     ...tell(
       'info',
@@ -190,7 +190,7 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
     ...tell(
       'info',
       ({ was, is }) => (isReported(was, is) ? without(holdersOf(was), [...holdersOf(is), ...is.arriving]) : undefined),
-      (node, partitions) => `${node} gave up ${partitions}`
+      (node, partitions) => `${node} dropped ${partitions}`
     )
   ]
 }

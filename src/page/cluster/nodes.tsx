@@ -88,7 +88,7 @@ export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Eleme
       {withoutCopies.length > 0 && (
         <p class="muted">
           <small>
-            Without copies: {withoutCopies.slice(0, NAMED_COUNT_MAX).join(', ')}
+            Without replicas: {withoutCopies.slice(0, NAMED_COUNT_MAX).join(', ')}
             {withoutCopies.length > NAMED_COUNT_MAX &&
               ` and ${formatCount(withoutCopies.length - NAMED_COUNT_MAX)} more`}
           </small>
@@ -103,7 +103,7 @@ function stateOf({ health, revoked, leaving, copying, relayed }: Member): JSX.El
   const [tone, word] = revoked ? (['critical', 'revoked'] as const) : STATES[health]
   return (
     <>
-      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>} {copying && <Badge>copying</Badge>}{' '}
+      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>} {copying && <Badge>transferring</Badge>}{' '}
       {relays.length > 0 && (
         <span title={`No direct way to ${relayed.map(({ to }) => to).join(', ')}`}>
           <Badge>relayed by {relays.join(', ')}</Badge>

@@ -8,7 +8,7 @@ const ROWS_PER_PAGE = 32
 const LEGEND = [
   ['master', 'master'],
   ['slave', 'slave'],
-  ['arriving', 'copying'],
+  ['arriving', 'transferring'],
   ['down', 'unreachable'],
   ['masterless', 'no master'],
   ['changed', 'changed']

@@ -26,7 +26,7 @@ const STAGE_TONES = { waiting: 'info', running: 'warning', done: 'ok' } as const
 const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
   { title: 'Next steps', cell: ({ kind, partition }) => `${STAGES[kind]} partition ${partition}` },
   { title: 'Then held by', cell: ({ to }) => to.join(', ') },
-  { title: 'To copy', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
+  { title: 'To transfer', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
 ]
 
 /** Shows a scaling plan in progress. The overview tells at once that there is one; only its progress is polled. */
@@ -119,7 +119,8 @@ function Progress({
       {waitingFor !== '' && (
         <Notice tone="warning">
           Waiting: {waitingFor}.
-          {deadlineMs !== undefined && ` The plan is cancelled in ${formatDuration(deadlineMs)} unless it can go on.`}
+          {deadlineMs !== undefined &&
+            ` The plan is cancelled in ${formatDuration(deadlineMs)} unless it can continue.`}
         </Notice>
       )}
       {next.length > 0 && (

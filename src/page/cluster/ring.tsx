@@ -234,7 +234,7 @@ function linesOf({ partition, master, slaves, arriving, term }: Partition): stri
     `Partition ${partition}`,
     master === null ? 'no master' : `master ${master}`,
     ...(slaves.length === 0 ? [] : [`${slaves.length === 1 ? 'slave' : 'slaves'} ${listed(slaves)}`]),
-    ...(arriving.length === 0 ? [] : [`copying to ${listed(arriving)}`]),
+    ...(arriving.length === 0 ? [] : [`transferring to ${listed(arriving)}`]),
     ...(term === null ? [] : [`term ${term}`])
   ]
 }

@@ -3,7 +3,7 @@ import type { Health, Json, Overview } from '../../overview/index.js'
 import { counted, StatusIcon } from '../parts/index.js'
 
 const HEADLINES = {
-  ok: 'All is well',
+  ok: 'Healthy',
   warning: 'Serving, but something needs attention',
   critical: 'Some requests may fail'
 } as const
@@ -32,7 +32,7 @@ export function Verdict({
       <div>
         <h2>{isStale ? 'The state of the cluster is not known' : HEADLINES[status]}</h2>
         {isStale && <p class="muted">Last seen: {summary}</p>}
-        {!isStale && findings.length === 0 && <p class="muted sentence">{summary.replace(/^All is well: /, '')}</p>}
+        {!isStale && findings.length === 0 && <p class="muted sentence">{summary.replace(/^Healthy: /, '')}</p>}
         {!isStale && findings.length > 0 && (
           <ul>
             {findings.map(({ what, next }) => (

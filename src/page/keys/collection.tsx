@@ -199,7 +199,7 @@ export function CollectionView(props: Props): JSX.Element {
         </Confirm>
       )}
       {whole !== undefined && (
-        <Dialog title="The whole value" onClose={() => setWhole(undefined)}>
+        <Dialog title="The complete value" onClose={() => setWhole(undefined)}>
           <ValueView value={whole} label="Value" />
           <div class="row end">
             <Button onClick={() => setWhole(undefined)}>Close</Button>

@@ -88,7 +88,7 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
         {prefix !== '' && problem === undefined && countError === undefined && (
           <Notice tone={amount === undefined ? 'info' : 'warning'}>
             {isBusy ? (
-              <p>Deleting… This goes on if you close the dialog.</p>
+              <p>Deleting… This continues if you close the dialog.</p>
             ) : !isComplete ? (
               <p>
                 Counting… <span aria-hidden="true">{counted(count ?? 0, 'key')} so far</span>
@@ -97,7 +97,7 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
               <p>No key has this prefix.</p>
             ) : (
               <p>
-                <b>{amount}</b> will be deleted for good, and so may any that get this prefix meanwhile.
+                <b>{amount}</b> will be deleted permanently, and so may any that get this prefix meanwhile.
               </p>
             )}
           </Notice>

@@ -53,8 +53,8 @@ export function Nodes({ error, ...props }: LabProps & { readonly error: ApiError
       </ul>
       <Problem error={error} />
       <small class="muted">
-        A node that is cut off loses all traffic with the others, while clients still reach it. This page talks only to{' '}
-        {node}, so a kill or a freeze of {node} ends by itself after {ownFaultSeconds} seconds.
+        An isolated node loses all traffic with the others, while clients still reach it. This page talks only to {node}
+        , so a kill or a freeze of {node} ends by itself after {ownFaultSeconds} seconds.
       </small>
     </Card>
   )

@@ -14,11 +14,11 @@ interface PromiseRow {
 const PROMISES: readonly PromiseRow[] = [
   { kind: 'lost', title: 'No acknowledged write is lost', evidence: 'foundAgain', what: 'found again' },
   { kind: 'stale', title: 'No read is stale', evidence: 'reads', what: 'checked' },
-  { kind: 'phantom', title: 'A refused write never appears', evidence: 'stayedAbsent', what: 'still absent' }
+  { kind: 'phantom', title: 'A rejected write never appears', evidence: 'stayedAbsent', what: 'still absent' }
 ]
 const OUTCOMES = [
   ['acknowledged', 'Writes acknowledged'],
-  ['refused', 'Refused, unchanged'],
+  ['refused', 'Rejected, unchanged'],
   ['unknown', 'Outcome unknown']
 ] as const
 
@@ -37,7 +37,7 @@ export function Promises({ report: { check }, isAway, send }: LabProps): JSX.Ele
     </Button>
   )
   return (
-    <Card title="Promises" actions={button}>
+    <Card title="Guarantees" actions={button}>
       <dl class="lab-counts">
         {OUTCOMES.map(([field, title]) => (
           <div>
@@ -55,7 +55,7 @@ export function Promises({ report: { check }, isAway, send }: LabProps): JSX.Ele
         <Notice tone="critical">
           <div>
             <p>
-              <strong>A promise was broken</strong>, unless another client has changed the keys of the check.
+              <strong>A guarantee was violated</strong>, unless another client has changed the keys of the check.
             </p>
             <ul class="lab-examples">
               {check.examples.map((example) => (

@@ -41,7 +41,7 @@ export function Timeline({ report: { faults, nowMs, scenarioProblem }, isAway, s
     {
       title: 'Lasted',
       isNumber: true,
-      cell: ({ atMs, endedAtMs }) => (endedAtMs === null ? 'goes on' : formatMs(endedAtMs - atMs))
+      cell: ({ atMs, endedAtMs }) => (endedAtMs === null ? 'ongoing' : formatMs(endedAtMs - atMs))
     },
     {
       title: 'Longest pause',
@@ -77,7 +77,7 @@ export function Timeline({ report: { faults, nowMs, scenarioProblem }, isAway, s
         columns={columns}
         rows={faults.toReversed()}
         keyOf={({ node, atMs }) => `${node} ${atMs}`}
-        empty="Start the check, and then kill, freeze or cut off a node."
+        empty="Start the check, and then kill, freeze or isolate a node."
       />
       <Problem error={saving.error} />
       {faults.length > 0 && (

@@ -51,7 +51,7 @@ function Cluster({ report: { node }, isDown }: { readonly report: LabReport; rea
       {isDown ? (
         <p class="lab-away">
           {node} serves this page, which stands still until the lab brings {node} back in a few seconds. A running check
-          goes on meanwhile.
+          continues meanwhile.
         </p>
       ) : (
         overview !== undefined && (
@@ -74,7 +74,7 @@ function NoLab({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
       title={needsAdmin ? 'The fault lab is for administrators' : 'This cluster has no fault lab'}
       class="lab-absent"
     >
-      <p>In the fault lab you kill, freeze and cut off nodes, and watch that no write is lost and no read is stale.</p>
+      <p>In the fault lab you kill, freeze and isolate nodes, and watch that no write is lost and no read is stale.</p>
       {needsAdmin ? (
         <div class="row">
           <Button
@@ -89,8 +89,8 @@ function NoLab({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
       ) : (
         <p>
           It exists only on a cluster that runs on one machine, for trying things out:{' '}
-          <Command text="npx gokeydb local" /> If you have started this node of such a cluster by hand, open the page of
-          another one.
+          <Command text="npx gokeydb local" /> If you have started this node of such a cluster by hand, open the web UI
+          of another one.
         </p>
       )}
     </Card>

@@ -5,7 +5,7 @@ import type { Tone } from '../parts/index.js'
 export const FAULTS = {
   kill: { cause: 'Kill', repair: 'Restart', state: 'killed', repaired: 'starting' },
   freeze: { cause: 'Freeze', repair: 'Thaw', state: 'frozen', repaired: 'thawed' },
-  cut: { cause: 'Cut off', repair: 'Reconnect', state: 'cut', repaired: 'reconnected' }
+  cut: { cause: 'Isolate', repair: 'Reconnect', state: 'cut', repaired: 'reconnected' }
 } as const satisfies Record<FaultKind, { cause: string; repair: string; state: LabNodeState; repaired: string }>
 
 export const STATES: Readonly<Record<LabNodeState, { readonly word: string; readonly tone: Tone }>> = {
@@ -14,6 +14,6 @@ export const STATES: Readonly<Record<LabNodeState, { readonly word: string; read
   starting: { word: 'starting', tone: 'info' },
   killed: { word: 'killed', tone: 'critical' },
   frozen: { word: 'frozen', tone: 'warning' },
-  cut: { word: 'cut off', tone: 'warning' },
+  cut: { word: 'isolated', tone: 'warning' },
   stopped: { word: 'stopped', tone: 'critical' }
 }

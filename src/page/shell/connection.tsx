@@ -67,13 +67,13 @@ export function ContactNotice(): JSX.Element | null {
           )}
         </p>
         <p class="sentence">
-          {error.message.replace(/\.?$/, '.')} The page keeps trying.
+          {error.message.replace(/\.?$/, '.')} The web UI keeps retrying.
           {overview !== undefined && ' What it shows is from that time; the other nodes may well be serving.'}
         </p>
       </div>
       {others.length > 0 && (
         <p class="row">
-          Open the page on{' '}
+          Open the web UI on{' '}
           {others.slice(0, LINK_COUNT_MAX).map(({ name, http }) => (
             <a href={`${http}/${location.hash}`}>{name}</a>
           ))}

@@ -23,12 +23,12 @@ const HOW =
 const unauthorized = (reason: string): KvErrorDetail => ({ code: 'unauthorized', reason })
 const REMOTE_NEEDS_TOKEN = unauthorized(`clients on other machines or behind a proxy need a token; ${HOW}`)
 const ALL_NEED_TOKEN = unauthorized(
-  `this node asks every client for a token; ${HOW}; in place of a token, the command line takes a member's data directory with --data DIR`
+  `this node requires a token from every client; ${HOW}; in place of a token, the command line takes a member's data directory with --data DIR`
 )
 const UNKNOWN = unauthorized('the token is wrong, or was revoked; "gokeydb token list" shows the valid ones')
 const OTHER_USER = unauthorized('the user name must be the name of the token, or "default"')
 const UNKNOWN_CERTIFICATE = unauthorized(
-  'no token has the name (CN) in the client\'s certificate; "gokeydb token create NAME" gives that name its rights'
+  'no token has the name (CN) in the client\'s certificate; "gokeydb token create NAME" gives that name its permissions'
 )
 const ENDED_CERTIFICATE = unauthorized("the client's certificate has expired; connect again with a new one")
 const FALSE_PROOF = unauthorized('the key in that data directory is not that of a member of this cluster')
@@ -152,7 +152,7 @@ export class Gate {
    */
   noteRefusal(address: string | undefined): void {
     if (address !== undefined)
-      this.log.warn('a client without a valid token was refused (docs/reference/security.md)', {
+      this.log.warn('a client without a valid token was rejected (docs/reference/security.md)', {
         clientAddress: address
       })
   }

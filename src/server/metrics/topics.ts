@@ -18,9 +18,9 @@ const ROLES = ['master', 'slave', 'candidate', 'installing', 'failed'] as const
 const STATUS_CLASSES = ['2xx', '4xx', '5xx'] as const
 
 function node({ status, node }: Readings): Family[] {
-  if (status === undefined || node === undefined) return [gauge('ready', 'Whether /readyz answers 200.', 0)]
+  if (status === undefined || node === undefined) return [gauge('ready', 'Whether /readyz returns 200.', 0)]
   return [
-    gauge('ready', 'Whether /readyz answers 200.', status.ready),
+    gauge('ready', 'Whether /readyz returns 200.', status.ready),
     gauge('build_info', 'Always 1. The labels name the node, its cluster and its version.', [
       [{ node: status.name, cluster_name: status.clusterName, version: status.version, nodejs: process.version }, 1]
     ]),
@@ -40,7 +40,7 @@ function node({ status, node }: Readings): Family[] {
     ),
     gauge(
       'copying',
-      'Whether the node is new, is leaving, or lacks copies that belong on it.',
+      'Whether the node is new, is leaving, or lacks replicas that belong on it.',
       status.copying !== undefined
     ),
     gauge('copying_idle_seconds', 'For how long that has not advanced, or 0.', (status.copying?.idleMs ?? 0) / 1000),
@@ -67,7 +67,7 @@ function requests({ status, node, redis }: Readings): Family[] {
     ),
     durations(
       'request_duration_seconds',
-      'Time from the arrival of those requests at the store to their answers.',
+      'Time from the arrival of those requests at the store to their responses.',
       node.requests.filter(({ kind }) => kind !== 'blocking').map(({ kind, latencyMs }) => [{ kind }, latencyMs]),
       REQUEST_BOUNDS_MS
     ),
@@ -78,7 +78,7 @@ function requests({ status, node, redis }: Readings): Family[] {
     ),
     gauge(
       'requests_waiting',
-      "Requests to partitions, including the node's own, that wait for their answer.",
+      "Requests to partitions, including the node's own, that wait for their response.",
       status.requests.waiting
     ),
     counter(
@@ -97,7 +97,7 @@ function requests({ status, node, redis }: Readings): Family[] {
     counter('redis_connections_total', 'Connections that Redis clients have opened.', redis?.connectionCount),
     counter(
       'redis_connections_rejected_total',
-      'Connections of Redis clients that were refused because there were too many.',
+      'Connections of Redis clients that were rejected because there were too many.',
       redis?.rejectedCount
     )
   ]
@@ -145,17 +145,17 @@ function http({ routes = new Map() }: Readings): Family[] {
   return [
     counter(
       'http_requests_total',
-      'Answered HTTP requests, by route and class of status. 304 counts as 2xx.',
+      'Completed HTTP requests, by route and class of status. 304 counts as 2xx.',
       all.flatMap(([route, counts]) => STATUS_CLASSES.map((status): Sample => [{ route, status }, counts[status]]))
     ),
     counter(
       'http_request_seconds_total',
-      'Time from HTTP requests to their answers, added up.',
+      'Time from HTTP requests to their responses, added up.',
       all.map(([route, { totalMs }]) => [{ route }, totalMs / 1000])
     ),
     counter(
       'http_response_bytes_total',
-      'Size of the bodies of HTTP answers, added up.',
+      'Size of the bodies of HTTP responses, added up.',
       all.map(([route, { answerBytes }]) => [{ route }, answerBytes])
     )
   ]
@@ -237,7 +237,7 @@ function partitions({ status, node }: Readings): Family[] {
     ),
     gauge(
       'slaves_behind',
-      'Voting slaves of masters on this node that do not answer or have not caught up.',
+      'Voting slaves of masters on this node that do not respond or have not caught up.',
       sum(({ slavesBehind }) => slavesBehind)
     ),
     gauge(
@@ -280,7 +280,7 @@ function disk({ status, node, disk }: Readings): Family[] {
     histogram('batch_bytes', 'Size of a batch.', disk.bytes),
     gauge(
       'fsync_pending_seconds',
-      'For how long the present batch has been under way. It grows while the disk hangs.',
+      'How long the current batch has been in progress. It grows while the disk hangs.',
       node.flushingMs / 1000
     ),
     gauge('disk_free_bytes', "Free space of the data directory, beyond the node's reserve.", status.storage.freeBytes),
@@ -348,7 +348,7 @@ function scrub({ status }: Readings): Family[] {
     gauge('lost_values', 'Keys on this node of which no node has a good copy.', integrity.lostValues),
     gauge(
       'differing_buckets',
-      'Buckets in which the copy on this node differs from another one.',
+      'Buckets in which the replica on this node differs from another one.',
       integrity.differingBuckets
     ),
     counter('differences_found_total', 'How often a bucket on this node was found to differ.', integrity.differences),
@@ -378,7 +378,7 @@ function gossip({ node, peers }: Readings): Family[] {
   const { members, separated, otherClusters, connectedPeers, localHealth, rttMsMax, events } = node.gossip()
   return [
     gauge('members', 'Members of the cluster, by their health as this node sees it.', by('health', members)),
-    gauge('members_separated', 'Members that answer others, but that this node cannot connect to.', separated),
+    gauge('members_separated', 'Members that respond to others, but that this node cannot connect to.', separated),
     gauge(
       'other_clusters',
       'Other clusters with the same name and secret that a member has met lately.',
@@ -458,7 +458,7 @@ function tls({ certificate }: Readings): Family[] {
   return [
     gauge(
       'tls_certificate_expiry_timestamp_seconds',
-      'The earliest expiry in the chain of certificates that new connections get, in seconds since 1970.',
+      'The earliest expiry in the chain of certificates that new connections get, as Unix time in seconds.',
       certificate.expiresAtMs / 1000
     ),
     gauge(

@@ -48,7 +48,7 @@ export const STALLED_CHECK_COUNT = 8
 const HELD_UP_MS = 1000
 /** How often `checkWait` is called, in ms. */
 export const WAIT_CHECK_MS = 250
-const STOPPED = errorReply('UNKNOWN this node stopped before the command was answered; it may or may not take effect')
+const STOPPED = errorReply('UNKNOWN this node stopped before it replied to the command; it may or may not take effect')
 
 /** A shared encoder, used by one connection at a time. */
 const writer = new ReplyWriter()

@@ -25,12 +25,12 @@ export { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../../core/pro
 
 export const WRONG_TYPE_REPLY = errorReply(WRONG_TYPE)
 export const ANSWER_LOST = errorReply(
-  'ANSWERLOST the command was carried out, but its reply could not be kept; do not send it again'
+  'ANSWERLOST the command was executed, but its reply could not be kept; do not send it again'
 )
 export const tryAgain = (reason: string): ErrorReply => errorReply(`TRYAGAIN ${reason}; nothing was changed`)
 export const NO_CAPACITY_FOR_REPLY = tryAgain('other replies take the memory that this node has for replies')
 export const REPLY_TOO_LARGE = errorReply(
-  'LIMIT the reply does not fit into the memory that this node has for replies; ask for fewer keys at once, use SCAN instead of KEYS, or raise storage.memory'
+  'LIMIT the reply does not fit into the memory that this node has for replies; request fewer keys at once, use SCAN instead of KEYS, or raise storage.memory'
 )
 
 /** Whether an error leaves open that a command has changed something. */

@@ -145,7 +145,7 @@ export class Session {
   signInFailed(): void {
     if (this.principal !== ANONYMOUS || this.#refusal === undefined)
       this.refuseToken(
-        'the last AUTH on this connection was refused; send one with a valid token, or connect without a password'
+        'the last AUTH on this connection was rejected; send one with a valid token, or connect without a password'
       )
   }
 

@@ -74,7 +74,7 @@ export const repairCost = (seed: number, megabytes: number, trials: number): Pro
     const shareOf = (bytes: number): string => `${((100 * bytes) / copy.bytes).toFixed(2)} %`
     console.log(
       tableText([
-        ['DAMAGE', 'OUTCOME', 'RECEIVED', 'OF A NEW COPY'],
+        ['DAMAGE', 'OUTCOME', 'RECEIVED', 'OF A NEW REPLICA'],
         ...rows.map(({ what, outcome, bytes }) => [what, outcome, sizeText(bytes), shareOf(bytes)])
       ])
     )

@@ -29,7 +29,7 @@ export async function insist(
 ): Promise<HttpAnswer> {
   let answer: HttpAnswer | undefined
   let turn = 0
-  await eventually(`${method} ${path} is answered`, async () => {
+  await eventually(`${method} ${path} gets a response`, async () => {
     answer = await ask((through[turn++ % through.length] as Member).url, method, path, body, headers)
     if ([429, 503, 504].includes(answer.status)) throw new Error(answer.body)
     if (method !== 'GET' && answer.status >= 300) throw new Stop(`${method} ${path}: ${answer.body}`)
@@ -130,7 +130,7 @@ export class Keys {
     const before = await member.counts()
     await each([...this.#expected.keys()], 8, (key) =>
       eventually(
-        `the copy of ${member.name} is right`,
+        `the replica of ${member.name} is right`,
         async () => {
           const problem = this.problemOf(key, await ask(member.url, 'GET', `/v1/kv/${key}?consistency=local`))
           if (problem !== undefined) throw new Error(problem)
@@ -141,7 +141,7 @@ export class Keys {
     )
     const after = await member.counts()
     if (after.found > before.found || after.copies > before.copies)
-      throw new Error(`"All is well" was not true: reads have found damage on ${member.name}`)
+      throw new Error(`"Healthy" was not true: reads have found damage on ${member.name}`)
   }
 
   problemOf(key: string, { status, body, headers }: HttpAnswer): string | undefined {

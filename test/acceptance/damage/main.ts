@@ -32,7 +32,7 @@ await runChecks(USAGE, () => {
         'damage to large values on all nodes heals, or is reported by key',
         () => playRounds({ seed, rounds: rounds || 20, isVerbose }, damageAllNodes)
       ],
-      repair: ['one wrong bit costs less than 1 % of a new copy', () => repairCost(seed, megabytes, trials)],
+      repair: ['one wrong bit costs less than 1 % of a new replica', () => repairCost(seed, megabytes, trials)],
       sets: ['sets beside the background scrub keep 95 % of their rate', () => setsBesideScrub(pairs)]
     }
   }

@@ -53,7 +53,7 @@ export async function damageOneNode({ trio, keys, random, describe }: Round): Pr
     member.start()
     const later = await heal(NO_COUNTS)
     if (later === 'new node' && file.kind !== 'LevelDB table')
-      throw new Error(`"All is well" was not true: ${member.name} has refused its next start`)
+      throw new Error(`"Healthy" was not true: ${member.name} then refused to start`)
     return later === 'no loss' ? atOnce : `${later} later`
   })
   await keys.verifyCopy(member)

@@ -134,12 +134,12 @@ ${more}`
       for (const { name, url, process } of this.members) {
         if (process.exit !== undefined) throw new Stop(`${name} has ended: ${process.err.slice(-1500)}`)
         const health = (await json(url, '/v1/health')) as { summary?: string }
-        if (!/^All is well.*any 1 node may fail/.test(health.summary ?? ''))
+        if (!/^Healthy.*any 1 node may fail/.test(health.summary ?? ''))
           throw new Error(`${name}: ${JSON.stringify(health)}`)
       }
       return true
     }
-    await eventually('all is well', isWell, LIMIT_MS, POLL_MS)
+    await eventually('the cluster is healthy', isWell, LIMIT_MS, POLL_MS)
   }
 
   /**

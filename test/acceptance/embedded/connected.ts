@@ -98,9 +98,9 @@ export const writeSteadily = (minutes: number): Promise<string> =>
     }
     await db.close()
     const report = `${answered} writes, ${rate()} a second, the slowest ${Math.round(slowestMs)} ms; the nodes' memory went from ${memoryBefore} to ${await memory()}`
-    expect.is(failures.length, 0, `${failures.length} refusals or failures, first ${failures[0]}; ${report}`)
-    expect.equal(await refusals(), refusalsBefore, `the nodes have counted refusals; ${report}`)
-    expect.ok(hasSeenAnswers, 'the answers could be read from the sockets')
+    expect.is(failures.length, 0, `${failures.length} rejections or failures, first ${failures[0]}; ${report}`)
+    expect.equal(await refusals(), refusalsBefore, `the nodes have counted rejections; ${report}`)
+    expect.ok(hasSeenAnswers, 'the responses could be read from the sockets')
     expect.is(sent, total, `the cluster does not keep up; ${report}`)
     return report
   })

@@ -3,7 +3,7 @@ import { ask } from '../../process/processes.js'
 /** The samples of a node's metrics whose name and labels match, in the exposition format. */
 export async function samplesOf(url: string, pattern: RegExp): Promise<string[]> {
   const { status, body } = await ask(url, 'GET', '/metrics')
-  if (status !== 200) throw new Error(`${url}/metrics answers ${status}: ${body}`)
+  if (status !== 200) throw new Error(`${url}/metrics returns ${status}: ${body}`)
   return body.split('\n').filter((line) => !line.startsWith('#') && pattern.test(line))
 }
 

@@ -101,7 +101,7 @@ export async function measureEndurance(options: Options, say: (line: string) => 
 export function problemsOf(intervals: readonly Interval[]): string[] {
   const problems: string[] = []
   for (const [at, { perSecond, failures, slowestMs, twoFlushesMs }] of intervals.entries()) {
-    if (failures > 0 || perSecond === 0) problems.push(`interval ${at + 1}: requests failed or got no answer`)
+    if (failures > 0 || perSecond === 0) problems.push(`interval ${at + 1}: requests failed or got no response`)
     if (slowestMs - twoFlushesMs > STALL_MS_MAX)
       problems.push(
         `interval ${at + 1}: a request took ${slowestMs.toFixed(0)} ms, the slowest two flushes ${twoFlushesMs.toFixed(0)} ms`

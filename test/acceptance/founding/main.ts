@@ -3,11 +3,11 @@ import { Options } from '../../support/options.js'
 import { ask, eventually, freePorts, getKey, NodeProcess, setKey, temporaryDirectory } from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
 
-const USAGE = `npm run suite -- founding [--times 20] [at-once] [lost-disk]
+const USAGE = `npm run suite -- bootstrapping [--times 20] [at-once] [lost-disk]
 
 Real processes that start with the same --expect 3 and --join, and differ only in their ports and directories.`
 
-const FOUNDED = 'this node has founded a cluster'
+const FOUNDED = 'this node has bootstrapped a cluster'
 
 /** Runs `use` with a function that starts node `index` of `count` on an empty directory, and then kills all. */
 async function withNodes<Result>(
@@ -81,7 +81,7 @@ await runChecks(USAGE, () => {
   const times = options.number('--times', 20)
   const checks: Record<string, Check> = {
     'at-once': ['five identical commands at once make one cluster', () => atOnce(times)],
-    'lost-disk': ['the founder, restarted without its disk, joins its cluster', lostDisk]
+    'lost-disk': ['the bootstrap member, restarted without its disk, joins its cluster', lostDisk]
   }
   return { checks, names: options.words() }
 })

@@ -22,7 +22,7 @@ await runChecks(USAGE, () => {
       ],
       etcd: ['an etcd arrives equal, while a master is killed', () => etcdArrivesEqual(etcd, keyCount)],
       'redis-source': ['nothing of a Redis is dropped silently', () => readRedis(redis)],
-      'redis-cluster': ['a Redis Cluster is read whole, or refused', () => readRedisCluster(redis)],
+      'redis-cluster': ['a Redis Cluster is read completely, or rejected', () => readRedisCluster(redis)],
       'etcd-source': ['nothing of an etcd is dropped silently', () => readEtcd(etcd)]
     },
     names: options.words()

@@ -31,7 +31,7 @@ export async function startRedis(
     .filter(Boolean)
   const stopServer = run(program, ['--port', String(port), '--bind', '127.0.0.1', '--save', '', ...more])
   let client = new RespClient(port)
-  await eventually(`${program} answers`, async () => {
+  await eventually(`${program} responds`, async () => {
     if ((await client.ask('PING')) !== CLOSED) return true
     client = new RespClient(port)
     return false
@@ -60,10 +60,10 @@ export async function startEtcd(program: string, tls?: { readonly cert: string; 
   ])
   async function call<Answer>(path: string, body: object): Promise<Answer> {
     const response = await fetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
-    if (!response.ok) throw new Error(`etcd has refused ${path}: ${await response.text()}`)
+    if (!response.ok) throw new Error(`etcd has rejected ${path}: ${await response.text()}`)
     return (await response.json()) as Answer
   }
-  await eventually(`${program} answers`, async () => (await call('kv/range', { key: 'AA==' })) !== undefined)
+  await eventually(`${program} responds`, async () => (await call('kv/range', { key: 'AA==' })) !== undefined)
   return { port, tlsPort, call, stop }
 }
 

@@ -79,7 +79,7 @@ export async function readRedis(program: string): Promise<string> {
     await dryRun(`redis://${host} --prefix jobs`, 0, /consumer groups of the stream "jobs" of database 0 are left out/)
     await dryRun(`redis://${host}/69999 --db 5`, 0, /read 1 key/)
     await dryRun(`redis://${host} --prefix a*`, 0, /read 1 key/)
-    await dryRun(`redis://${host}/70000`, 1, /SELECT 70000 was refused/)
+    await dryRun(`redis://${host}/70000`, 1, /SELECT 70000 was rejected/)
     await dryRun(`rediss://127.0.0.1:${port + 1} --prefix a`, 1, /--source-ca/)
     await dryRun(`rediss://127.0.0.1:${port + 1} --prefix a --source-ca ${cert}`, 0, /read 2 keys/)
     await dryRun(`redis://127.0.0.1:${port + 1}`, 1, /rediss:/)
@@ -103,7 +103,7 @@ export async function readRedis(program: string): Promise<string> {
     await client.pipeline([['ACL', 'SETUSER', 'partial', 'on', '>x', '~b*', ...rights.slice(1)]])
     await client.ask(['CONFIG', 'SET', 'requirepass', Buffer.from(PASSWORD)])
     await dryRun(`redis://${host}`, 1, /NOAUTH.*GOKEYDB_SOURCE_PASSWORD/)
-    await dryRun(`redis://:${IN_URL}x@${host}`, 1, /has refused the password/)
+    await dryRun(`redis://:${IN_URL}x@${host}`, 1, /has rejected the password/)
     await dryRun(`redis://:${IN_URL}@${host} --json`, 0, /"readCount":1/)
     await dryRun(`redis://reader@${host}`, 0, /read 1 key/, PASSWORD)
     await dryRun(`redis://partial:x@${host}`, 1, /NOPERM/)
@@ -132,7 +132,7 @@ export async function readRedisCluster(program: string): Promise<string> {
     await other.client.ask('CLUSTER ADDSLOTSRANGE 8001 16383')
     await one.client.ask(`CLUSTER MEET 127.0.0.1 ${other.port} ${other.port + 1}`)
     for (const { client } of [one, other])
-      await eventually('the cluster is whole', async () =>
+      await eventually('the cluster is complete', async () =>
         (await client.ask('CLUSTER INFO')).includes('cluster_state:ok')
       )
     // Each master rejects the keys of the other.
@@ -145,7 +145,7 @@ export async function readRedisCluster(program: string): Promise<string> {
     await dryRun(address, 1, /are moving or have moved/)
     await other.stop()
     await dryRun(address, 1, /ECONNREFUSED/)
-    return 'both masters are read; missing slots, moving slots and a dead master are refused'
+    return 'both masters are read; missing slots, moving slots and a dead master are rejected'
   } finally {
     await Promise.all([one.stop(), other.stop()])
   }

@@ -28,7 +28,7 @@ async function measureMemory(options: Options, say: (line: string) => void): Pro
     `${load.connections} connections, ${load.partitions} partitions; limits are set by ${load.inGroups ? 'a cgroup for each node' : '--memory, and nothing enforces them'}\n`
   )
   say(
-    '| limit | nodes | value | peak | sets per second | gets per second | sets, gets refused |\n| --- | --- | --- | --- | --- | --- | --- |'
+    '| limit | nodes | value | peak | sets per second | gets per second | sets, gets rejected |\n| --- | --- | --- | --- | --- | --- | --- |'
   )
   let isKept = true
   for (const limitMib of limits) {

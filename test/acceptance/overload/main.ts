@@ -175,7 +175,7 @@ function report(
   const isReached = share >= OWED.succeededShare && fullSecond <= OWED.recoverySeconds && electionCount === 0
   say(`\n${protocol}: the nodes carry ${carried.toFixed(0)} a second`)
   say(
-    `  overload: ${times('succeeded')} of that succeeded, ${times('refused')} refused, ${times('failed')} failed, ${times('unsent')} kept out by back-pressure`
+    `  overload: ${times('succeeded')} of that succeeded, ${times('refused')} rejected, ${times('failed')} failed, ${times('unsent')} kept out by back-pressure`
   )
   say(
     `  successes in each second: ${during.map(({ succeeded }) => succeeded).join(' ')}; after: ${after.map(({ succeeded }) => succeeded).join(' ')}`

@@ -218,7 +218,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
       await startNode('second', join)
       const third = await startNode('third', join)
       await eventually(
-        'each node has the only copy of a partition',
+        'each node has the only replica of a partition',
         async () => {
           const { partitions } = await admin.json<{
             partitions: Array<{ master: string | null; slaves: string[]; arriving: string[] }>
@@ -267,7 +267,7 @@ browserSuite('the administration of a local cluster, without a token', ({ before
     await button(tab, 'Let node3 leave').click()
     await client.json('POST', '/v1/lab/faults?kind=kill&node=node3') // while the dialog is open
     await sees(tab, /^dead$/)
-    await sees(tab, 'it counts as lost for good')
+    await sees(tab, 'it counts as permanently lost')
     await dialogButton(tab, 'Leave').click()
     await tab.page.getByText('node3 is declared lost.').waitFor()
     const { members } = await client.json<{ members: Array<{ name: string; peer: string | null }> }>(

@@ -8,7 +8,7 @@ import { button, row } from './keys-helpers.js'
 
 const events = (page: Page, text: string | RegExp): Promise<void> =>
   page.getByRole('region', { name: 'Recent events' }).getByText(text).first().waitFor()
-const allIsWell = (page: Page): Promise<void> => page.getByRole('heading', { name: 'All is well' }).waitFor()
+const allIsWell = (page: Page): Promise<void> => page.getByRole('heading', { name: 'Healthy' }).waitFor()
 
 browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   let cluster: Cluster
@@ -42,7 +42,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
       const { tab, master, name } = await openBesideMaster()
       const { page } = tab
       const [noticed, replaced] = [
-        await tab.watchFor(new RegExp(`${name} (does not answer|is declared dead)`)),
+        await tab.watchFor(new RegExp(`${name} (does not respond|is declared dead)`)),
         await tab.watchFor(new RegExp(`node[^${master + 1}] became master`))
       ]
       const killedAtMs = Date.now()
@@ -106,7 +106,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
       }
       await allIsWell(page)
       await cluster.kill(0)
-      await page.getByRole('alert').getByText('This node does not answer').waitFor()
+      await page.getByRole('alert').getByText('This node does not respond').waitFor()
       await cluster.revive(0)
       await allIsWell(page)
       expect.is(await page.getByRole('alert').count(), 0)
@@ -130,7 +130,10 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
       await button(tab, 'Scale to 2 partitions').click()
       await page.getByRole('progressbar', { name: 'Progress of the plan' }).waitFor()
       await tab.show('Cluster')
-      await page.getByRole('region', { name: 'Health' }).getByText('Its copies are not moved to other nodes').waitFor()
+      await page
+        .getByRole('region', { name: 'Health' })
+        .getByText('Its replicas are not moved to other nodes')
+        .waitFor()
       const plan = page.getByRole('region', { name: 'Scaling from 4 to 2 partitions' })
       await plan.getByText(/Waiting: node3 cannot be reached.* cancelled in \d+ min/).waitFor()
       await plan.getByText(/^0 of \d steps/).waitFor()

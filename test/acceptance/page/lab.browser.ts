@@ -42,7 +42,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
       await rises(page, 'acknowledged', 40)
       await page.keyboard.press('Enter') // the same button has become "Restart"
       await shows(page, 'node1', 'running')
-      await page.getByRole('heading', { name: 'All is well' }).waitFor()
+      await page.getByRole('heading', { name: 'Healthy' }).waitFor()
 
       await page.getByLabel('A fault lasts').selectOption('3')
       const frozen = await tab.watchFor(/frozen/, '.lab-nodes [data-node=node1]')
@@ -51,7 +51,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
       await shows(page, 'node1', 'running')
       await page.getByLabel('A fault lasts').selectOption('')
 
-      await button(page, 'Cut off node3').click()
+      await button(page, 'Isolate node3').click()
       await rises(page, 'refused', 5)
       await button(page, 'Freeze node1').click()
       await shows(page, 'node1', 'frozen')
@@ -61,19 +61,19 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
       await shows(page, 'node1', 'running')
       await button(page, 'Reconnect node3').click()
       await shows(page, 'node3', 'running')
-      await button(page, 'Cut off node2').click()
-      await shows(page, 'node2', 'cut off')
+      await button(page, 'Isolate node2').click()
+      await shows(page, 'node2', 'isolated')
       await button(page, 'Heal all').click()
-      await page.getByRole('heading', { name: 'All is well' }).waitFor()
+      await page.getByRole('heading', { name: 'Healthy' }).waitFor()
       await rises(page, 'acknowledged', 40)
 
       await button(page, 'Stop the check').click()
       await button(page, 'Start the check').waitFor()
       expect.equal(await page.locator('.lab-promises .badge').allInnerTexts(), ['holds', 'holds', 'holds'])
       expect.equal(await page.locator('.lab-timeline tbody th').allInnerTexts(), [
-        'node2 cut off',
+        'node2 isolated',
         'node1 frozen',
-        'node3 cut off',
+        'node3 isolated',
         'node1 frozen',
         'node1 killed'
       ])
@@ -111,7 +111,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
       await tab.screenshot(`lab-own-${state}`)
       await shows(tab.page, 'node2', 'running')
     }
-    await tab.page.getByRole('heading', { name: 'All is well' }).waitFor()
+    await tab.page.getByRole('heading', { name: 'Healthy' }).waitFor()
   })
 
   test('shows a violated guarantee if another client deletes the keys of the check', async () => {

@@ -78,7 +78,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     node.publish(healthy(6, 4))
     const tab = await open(node.url)
     const { page } = tab
-    await page.getByRole('heading', { name: 'All is well' }).waitFor()
+    await page.getByRole('heading', { name: 'Healthy' }).waitFor()
     node.publish({
       ...withPartitions(healthy(6, 8), ({ partition }) => partition === 0 && { arriving: ['node4'] }),
       plan: { state: 'running', from: 4, to: 8 }
@@ -149,7 +149,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
       .getByRole('region', { name: 'Slowest partitions' })
       .getByRole('row', { name: '3 node4 1.5 s 31 ms' })
       .waitFor()
-    await tab.page.getByRole('row', { name: 'node2 no answer' }).waitFor()
+    await tab.page.getByRole('row', { name: 'node2 no response' }).waitFor()
     await tab.checkLooks('odd-activity')
     await tab.page.getByRole('button', { name: 'Pause the lists' }).click()
     node.answers.set('/v1/activity', { ...ACTIVITY, total: { ...RATES, readsPerSecond: 54_321 }, slowKeys: [] })
@@ -162,7 +162,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
   test('closes its stream while the tab is hidden, keeps the title current, and marks missed events as earlier', async () => {
     node.publish(healthy(6, 4))
     const { page } = await open(node.url)
-    await page.getByRole('heading', { name: 'All is well' }).waitFor()
+    await page.getByRole('heading', { name: 'Healthy' }).waitFor()
     // In a headless browser every tab is visible, so hiding is faked.
     const hide = (value: boolean): Promise<unknown> =>
       page.evaluate((value) => {

@@ -35,7 +35,7 @@ try {
   await page.screenshot({ path: 'docs/getting-started/page-light.png' })
   await page.emulateMedia({ colorScheme: 'dark' })
   process.kill(cluster.pidOf('node4'), 'SIGKILL')
-  await page.getByText('node4 does not answer').first().waitFor()
+  await page.getByText('node4 does not respond').first().waitFor()
   await sleep(2500)
   await page.screenshot({ path: 'docs/getting-started/page-dark.png' })
   await page.getByRole('link', { name: 'Activity' }).click()

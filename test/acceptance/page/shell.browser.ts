@@ -16,7 +16,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
     async () => {
       const tab = await open(cluster.urls[0])
       const { page } = tab
-      await page.getByRole('heading', { name: 'All is well' }).waitFor()
+      await page.getByRole('heading', { name: 'Healthy' }).waitFor()
       await tab.checkLooks('alone-cluster')
       for (const [name, title] of [
         ['activity', 'Activity'],
@@ -63,16 +63,16 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
     await page.getByRole('alert').waitFor()
     await tab.checkLooks('sign-in')
     await signIn(` ${token} `)
-    await page.getByRole('heading', { name: 'All is well' }).waitFor()
+    await page.getByRole('heading', { name: 'Healthy' }).waitFor()
     await expectFocus(page.getByRole('heading', { level: 1 }))
     await page.reload()
-    await page.getByRole('heading', { name: 'All is well' }).waitFor()
+    await page.getByRole('heading', { name: 'Healthy' }).waitFor()
     expect.not.match(await page.evaluate(() => JSON.stringify([localStorage, document.cookie, location.href])), token)
     await page.getByRole('button', { name: 'Sign out' }).click()
     await page.getByRole('heading', { name: 'Sign in' }).waitFor()
     expect.is(await page.evaluate(() => sessionStorage.length), 0)
     await signIn(token)
-    await page.getByRole('heading', { name: 'All is well' }).waitFor()
+    await page.getByRole('heading', { name: 'Healthy' }).waitFor()
     await fetch(`${url}/v1/tokens?name=viewer`, { method: 'DELETE' })
     await page.getByRole('heading', { name: 'Sign in' }).waitFor()
     await page.getByText('node1').first().waitFor({ state: 'detached' })
@@ -86,7 +86,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
     )
     await other.goto('http://wiki.example/')
     await other.getByRole('link').click()
-    await other.getByRole('heading', { name: 'All is well' }).waitFor()
+    await other.getByRole('heading', { name: 'Healthy' }).waitFor()
   })
 
   test('can neither turn text into markup nor send anything elsewhere, and the harness notices an attempt', async () => {

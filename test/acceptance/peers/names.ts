@@ -68,7 +68,7 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
     await Promise.all(before.map((node) => node.kill()))
     const after: SiteNode[] = []
     for (const [at, name] of ['a', 'b', 'c'].entries()) after.push(await startAt(site, 11 + at, name, ...join))
-    await eventually('all have the stale answer', () => after.every(({ err }) => err.includes('to 10.77.0.1:9080')))
+    await eventually('all have the stale response', () => after.every(({ err }) => err.includes('to 10.77.0.1:9080')))
     site.names.records.set(NAME, [11, 12, 13].map(addressOf))
     const changedMs = performance.now()
     expect.is(await oneCluster(after), id)
@@ -118,11 +118,11 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
     await node.ready()
     // A lookup holds its thread for six seconds, three for each search, so a write that waits for one would time out.
     let count = 0
-    while (!node.err.includes('the name server gives no answer') && count < 300) {
+    while (!node.err.includes('the name server gives no response') && count < 300) {
       await node.curl(`/v1/kv/key${count++}?timeout=4000`, '-X', 'PUT', '-d', 'v')
       await setTimeout(200)
     }
-    expect.match(node.err, 'the name server gives no answer')
+    expect.match(node.err, 'the name server gives no response')
     const stoppedMs = performance.now()
     node.signal('SIGTERM')
     expect.is((await node.exited).code, 0)

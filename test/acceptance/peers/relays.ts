@@ -66,7 +66,7 @@ async function relayedBy(homes: readonly SiteNode[], ...relays: string[]): Promi
 async function copiesFollow(nodes: readonly SiteNode[], value: string): Promise<void> {
   const keys = `/v1/kv/key[1-${KEYS}]`
   await eventually(
-    `all copies have "${value}"`,
+    `all replicas have "${value}"`,
     async () => {
       await nodes[0]?.curl(keys, '--fail-early', '-X', 'PUT', '-d', value)
       const copies = await Promise.all(nodes.map((node) => node.curl(`${keys}?consistency=local`)))
@@ -97,7 +97,7 @@ async function twoHomes(site: Site, ...argsOfSecond: string[]) {
 /** Checks of members behind NAT. They need `nft`. */
 export const RELAY_CHECKS: Readonly<Record<string, Check>> = {
   'two-homes': Site.check(
-    'two homes keep three current copies through three lifetimes of a reservation, and a restart of their relay',
+    'two homes keep three current replicas through three lifetimes of a reservation, and a restart of their relay',
     async (site) => {
       const { relay, startPublic, homes } = await twoHomes(site)
       expect.not.match(JSON.stringify((await membersAt(relay)).map(({ multiaddrs }) => multiaddrs)), '127.0.0.1')
@@ -148,7 +148,7 @@ export const RELAY_CHECKS: Readonly<Record<string, Check>> = {
   }),
 
   'no-reservation': Site.check(
-    'neither a stranger nor a non-member with the secret gets a reservation',
+    'neither an unauthenticated peer nor a non-member with the secret gets a reservation',
     async (site) => {
       await site.start(await site.machine(1), 'public', LISTEN, ENVIRONMENT).ready()
       const address = `/ip4/${addressOf(1)}/tcp/9080` as Multiaddr

@@ -104,7 +104,7 @@ export async function startProxy(kind: ProxyKind, nodePorts: readonly number[]):
     })
   })
   await eventually(
-    `${kind.name} answers`,
+    `${kind.name} responds`,
     async () => {
       if (ended) throw new Stop(`${kind.name} ended: ${said}`)
       return (await ask(url, 'GET', '/readyz')).status === 200

@@ -116,7 +116,7 @@ async function runThroughKills(system: FailingSystem, jobCount: number, killCoun
   return {
     isWhole: lostCount + neverRunCount + failedCount === 0,
     figures:
-      `${acknowledged.size} jobs acknowledged and ${refusedCount} refused; ${lostCount} not completed, ${neverRunCount} never run, ` +
+      `${acknowledged.size} jobs acknowledged and ${refusedCount} rejected; ${lostCount} not completed, ${neverRunCount} never run, ` +
       `${failedCount} recorded as failed, ${repeatedCount} run more than once; the slowest add took ${Math.round(longestAddMs)} ms; ${shape}`
   }
 }

@@ -139,7 +139,7 @@ async function followRow(site: Site, row: string, hasSecret: boolean): Promise<s
         expect.is(/"warn","msg":"([^:"]*secret[^:"]*):/.exec(machine.log.slice(before))?.[1], warningOf(lines))
       }
     }
-    for (const { log } of three) expect.not.match(log, 'refused the handshake')
+    for (const { log } of three) expect.not.match(log, 'rejected the handshake')
   })
 }
 

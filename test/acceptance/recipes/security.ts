@@ -27,7 +27,7 @@ async function untilAllAnswer(client: Machine, status: string, hosts = HOSTS): P
   const flags = '--cacert cert.pem -H "Authorization: Bearer $(cat web.token)"'
   for (const host of hosts)
     await eventually(
-      `${host} answers ${status}`,
+      `${host} returns ${status}`,
       async () => (await statusOf(client, `https://${host}:8080/status`, flags)) === status
     )
 }
@@ -46,7 +46,7 @@ async function expectRefused(outsider: Machine): Promise<void> {
   expect.is(status, 1)
   expect.match(output, 'need a token')
   await outsider.paste('gokeydb --name outsider --join /ip4/10.0.0.1/tcp/9080 >> gokeydb.log 2>&1 &')
-  await eventually('a node without the secret is refused', () => outsider.log.includes('refused the handshake'))
+  await eventually('a node without the secret is rejected', () => outsider.log.includes('rejected the handshake'))
 }
 
 /**

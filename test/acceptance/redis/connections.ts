@@ -119,7 +119,7 @@ export async function withConnections<Result>(use: (connections: Connections) =>
 export function refusal(reply: Promise<unknown>): Promise<string> {
   return reply.then(
     (value) => {
-      throw new Error(`not refused: ${JSON.stringify(value)}`)
+      throw new Error(`not rejected: ${JSON.stringify(value)}`)
     },
     (error: unknown) => (error as Error).message
   )

@@ -102,7 +102,7 @@ async function countThroughKills(target: Target, killCount: number): Promise<str
     } finally {
       await loops.stop()
     }
-    expect.is(new Set(sums).size, sums.length, 'a sum was answered twice')
+    expect.is(new Set(sums).size, sums.length, 'a sum was returned twice')
     const highest = sums.reduce((a, b) => Math.max(a, b))
     for (const address of target.addresses) {
       const end = Number(await (await connections.ioredis(address)).get(COUNTER))

@@ -60,7 +60,7 @@ export async function reportMoves(options: Options, say: (line: string) => void)
     await nodes.settle(partitions, LIMIT_MS)
     await writeKeys(nodes.urls, ledger)
     say(
-      `four nodes, ${partitions} partitions, ${keyCount} keys of ${valueBytes} bytes: ${((keyCount * valueBytes) / 1024 ** 2).toFixed(0)} MiB in each copy`
+      `four nodes, ${partitions} partitions, ${keyCount} keys of ${valueBytes} bytes: ${((keyCount * valueBytes) / 1024 ** 2).toFixed(0)} MiB in each replica`
     )
     const quiet = await moveAll(nodes, partitions, 'n4', 'n5', () => {})
     say(`without requests: ${quiet.map(({ change, seconds }) => `${change} ${seconds.toFixed(1)} s`).join(', ')}`)

@@ -2,7 +2,7 @@ import { Options, UsageError } from '../../support/options.js'
 import { restart } from './restarts.js'
 import { soak } from './soak.js'
 
-const USAGE = `npm run suite -- soak [--minutes 10]    real nodes under load, of which every few minutes one is lost for good and replaced
+const USAGE = `npm run suite -- soak [--minutes 10]    real nodes under load, of which every few minutes one is permanently lost and replaced
 npm run suite -- soak --restarts 150    two nodes, of which one is killed and restarted that often
   ends with the totals, and with 1 where a request failed twice, a write was lost or something grows`
 

@@ -75,7 +75,7 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
     const ledger = new Ledger(KEYS)
     await writeKeys(nodes.urls, ledger)
     say(
-      `${NODES} nodes, ${PARTITIONS} partitions, ${KEYS} keys; ${PER_SECOND} sets and gets per second for ${minutes} minutes, and every ${Math.round(everyMs / 1000)} s a node is lost for good`
+      `${NODES} nodes, ${PARTITIONS} partitions, ${KEYS} keys; ${PER_SECOND} sets and gets per second for ${minutes} minutes, and every ${Math.round(everyMs / 1000)} s a node is permanently lost`
     )
     const load = new SteadyLoad({ ledger, perSecond: PER_SECOND, targets: () => nodes.urls, refuges: () => nodes.urls })
     while (performance.now() < endMs) {
@@ -100,14 +100,14 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
       requests += phase.latenciesMs.length
       const { failedFirst, failedTwice, wrong } = phase
       say(
-        `${phase.name}: whole after ${Math.round(wholeMs / 1000)} s; ${phase.latenciesMs.length} requests, ${failedFirst} tried twice, ${failedTwice} failed, ${wrong} wrong; ${veteran} holds ${textOf(figures)}`
+        `${phase.name}: recovered after ${Math.round(wholeMs / 1000)} s; ${phase.latenciesMs.length} requests, ${failedFirst} tried twice, ${failedTwice} failed, ${wrong} wrong; ${veteran} holds ${textOf(figures)}`
       )
     }
     await load.stop()
     for (const { name, failedTwice, wrong, reasons } of load.phases) {
       if (failedTwice > 0 || wrong > 0)
         problems.push(
-          `${name}: ${failedTwice} requests failed after one retry, ${wrong} answers were wrong: ${[...reasons.keys()].join('; ')}`
+          `${name}: ${failedTwice} requests failed after one retry, ${wrong} responses were wrong: ${[...reasons.keys()].join('; ')}`
         )
     }
     const missing = await findLost(nodes.urls, ledger)
@@ -119,7 +119,7 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
   } finally {
     await nodes.stop()
   }
-  say(`${losses} nodes lost for good, ${requests} requests`)
+  say(`${losses} nodes permanently lost, ${requests} requests`)
   return problems
 }
 

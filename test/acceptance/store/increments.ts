@@ -48,8 +48,8 @@ export function countThroughKills({ increments, clients: clientCount, kills }: I
     expect.equal(
       sums.toSorted((a, b) => a - b),
       Array.from({ length: increments }, (_, index) => index + 1),
-      'each sum is answered once'
+      'each sum is returned once'
     )
-    return `${increments} by ${clientCount} clients; ${kills} masters killed, with ${underWayAtKills.join(', ')} requests under way`
+    return `${increments} by ${clientCount} clients; ${kills} masters killed, with ${underWayAtKills.join(', ')} requests in flight`
   })
 }

@@ -18,7 +18,7 @@ const NAMES = ['a1', 'a2', 'b1', 'b2', 'c1', 'c2']
 const PARTITIONS = 16
 const WRITERS = 8
 const LIMIT_MS = 180_000
-const ALL_IS_WELL = `All is well: 6 nodes, ${PARTITIONS} partitions; any 1 node may fail; any one of 3 zones may fail; masters prefer zone a.`
+const ALL_IS_WELL = `Healthy: 6 nodes, ${PARTITIONS} partitions; any 1 node may fail; any one of 3 zones may fail; masters prefer zone a.`
 
 async function printed(...args: readonly string[]): Promise<string> {
   const command = new NodeProcess(args)
@@ -81,7 +81,7 @@ export async function loseZone(screenshot: string | undefined): Promise<string> 
       assert.equal((await getKey(url, key, '&timeout=60000')).body, key)
     })
   try {
-    await until('the copies are spread, and the masters in zone a', isSettled)
+    await until('the replicas are spread, and the masters in zone a', isSettled)
     assert.equal(await printed('check', url), `OK: ${ALL_IS_WELL}\n`)
     assert.match(await printed('members', url), /NAME +ZONE +STATE[^]*\nc2 +c +alive/)
     assert.match(await (await fetch(`${url}/metrics`)).text(), /gokeydb_zone_may_fail\{zone="a"\} 1/)
@@ -96,19 +96,19 @@ export async function loseZone(screenshot: string | undefined): Promise<string> 
     const writableMs = performance.now() - killedMs
     await readAll()
     await until(
-      'the copies are rebuilt in zones b and c',
+      'the replicas are rebuilt in zones b and c',
       ({ members, zones }) =>
         members.every(({ zone, replicas }) => replicas === (zone === 'a' ? 0 : (3 * PARTITIONS) / 4)) &&
         zones?.every(({ name, mayFail }) => mayFail === (name === 'a')) === true
     )
 
     nodes.splice(0, 2, ...NAMES.slice(0, 2).map(start))
-    await until('the copies are spread again, and the masters back in zone a', isSettled)
+    await until('the replicas are spread again, and the masters back in zone a', isSettled)
     await writeToAll()
     stopped.abort()
     await Promise.all(writers)
     await readAll()
-    return `all ${PARTITIONS} partitions were written within ${Math.round(writableMs)} ms; ${acknowledged.length} acknowledged writes, none lost; copies and masters returned with the zone`
+    return `all ${PARTITIONS} partitions were written within ${Math.round(writableMs)} ms; ${acknowledged.length} acknowledged writes, none lost; replicas and masters returned with the zone`
   } finally {
     stopped.abort()
     await Promise.all(nodes.map((node) => node.kill()))

@@ -79,7 +79,7 @@ suite('the writer of blocks', ({ test }) => {
     await nextTurn()
     expect.equal([slots, addedCount], [[0, 1, 2, 3, 4, 5], 17])
     await writer.abort()
-    expect.match((await adding) ?? '', 'given up')
+    expect.match((await adding) ?? '', 'aborted')
   })
 
   test('sends less at a time once the cluster rejects blocks', async () => {

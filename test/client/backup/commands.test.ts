@@ -417,7 +417,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.is(await refusedAt(() => true), 'full\nNothing was changed.')
     await batch(target.client, 9, [set('own')])
     for (const stopAt of [({ value }: SavedKey) => value === undefined, ({ database }: SavedKey) => database === 7]) {
-      expect.match(await refusedAt(stopAt), /^full\n.*Repeat it with --replace/)
+      expect.match(await refusedAt(stopAt), /^full\n.*Retry it with --replace/)
       await ends(1, /the restore of .*full that began at .* has not ended/, ['restore', at('full')], target)
       await ends(1, 'a restore is running or was interrupted', ['backup', at('half')], target)
     }

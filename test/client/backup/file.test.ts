@@ -232,7 +232,8 @@ suite('a backup file', ({ test }) => {
     ]
     for (const [parts, expected] of cases) expect.match(await refusal(await written(parts)), expected)
     const one = encodeSavedKeys([saved(1, 'key', 'value', 5)])
-    for (let size = 1; size < one.length; size++) expect.throws(() => decodeSavedKeys(one.subarray(0, size)), /cut off/)
+    for (let size = 1; size < one.length; size++)
+      expect.throws(() => decodeSavedKeys(one.subarray(0, size)), /truncated/)
   })
 })
 

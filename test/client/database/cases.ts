@@ -334,7 +334,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     await eventually(async () => (await db.publish('news:a', '')) === 0)
   },
 
-  async 'publishes any bytes, and nothing that is refused'(db) {
+  async 'publishes any bytes, and nothing that is rejected'(db) {
     const [raw, stop] = [db.bytes().byteKeys(), new AbortController()]
     const subscription = raw.subscribe({ pattern: bytes(255, 42), signal: stop.signal })
     await subscription.ready

@@ -6,7 +6,7 @@ import { gate, rejects, take } from './check.js'
 
 const COMMITTED: TransactionAnswer = { kind: 'committed', revision: 7, results: [{}] }
 const MARK: StoreEvent = { kind: 'mark', position: 'p' }
-const gone = (): GoKeyDbError => new GoKeyDbError('no answer', { code: 'unreachable', outcome: 'unknown' })
+const gone = (): GoKeyDbError => new GoKeyDbError('no response', { code: 'unreachable', outcome: 'unknown' })
 
 /** A database on an empty stub backend that accepts everything. `changed` overrides its methods. */
 const scripted = (changed: Partial<Backend> = {}): Database =>

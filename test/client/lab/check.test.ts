@@ -30,7 +30,7 @@ suite('the history verifier of the lab', ({ test }) => {
       ledger.read({ key: 'k', value: 'v', node: 'a', outcome: 'acknowledged' }, 'b', found)
     const { reads, violations, examples } = ledger.counts()
     expect.equal([reads, violations, examples.length], [9, { ...NONE, stale: 8 }, 5])
-    expect.is(examples[0], 'b answered that k is missing, after a had acknowledged its write')
+    expect.is(examples[0], 'b reported that k is missing, after a had acknowledged its write')
   })
 })
 

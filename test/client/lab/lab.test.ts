@@ -240,7 +240,7 @@ suite('the lab', ({ test }) => {
     expect.match(reasonOf(stage.call({ do: 'scenario', partitions: 1 })), 'no fault')
     expect.match(reasonOf(stage.fault('kill', 'x')), /has started: a, b$/)
     stage.fault('cut', 'b')
-    expect.is(reasonOf(stage.fault('kill', 'b')), 'b is cut off; repair it first')
+    expect.is(reasonOf(stage.fault('kill', 'b')), 'b is isolated; repair it first')
   })
 
   test('keeps a bounded number of faults, and never forgets an active one', () => {

@@ -43,7 +43,7 @@ suite('collections in files', ({ test }) => {
     const keys = encodeSavedKeys([string, part])
     expect.equal(decodeSavedKeys(keys), [string, part])
     expect.equal(decodeElements(Buffer.of(1, 1, 97)), [['a']])
-    expect.throws(() => decodeElements(Buffer.of(1, 2, 97)), /cut off/)
+    expect.throws(() => decodeElements(Buffer.of(1, 2, 97)), /truncated/)
     expect.throws(
       () => checkBlock({ slot: Buffer.of(1), sequence: 1, deadlineMs: 0, mode: 'keep', keys }),
       /nothing else/

@@ -94,7 +94,7 @@ suite('lines of JSON', ({ test }) => {
       [`{"key":"a","value":"${'v'.repeat(MIB + 1)}"}`, 'value_too_large: the value has'],
       ['x'.repeat(LINE_BYTES_MAX + 1), 'value_too_large: it has'],
       [`{"key":"${'k'.repeat(1024)}","value":"${'\\u0000'.repeat(MIB)}"}`],
-      ['{"key":"b","val', 'malformed: it is cut off']
+      ['{"key":"b","val', 'malformed: it is truncated']
     ]
     const { entries, refused } = await read(
       '-',

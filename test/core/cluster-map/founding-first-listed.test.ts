@@ -100,7 +100,7 @@ suite('the first-listed node', ({ test }) => {
 
   for (const [what, hear, isPromise] of [
     ['a handshake of a member', (node: TestNode) => node.hello(3, X), false],
-    ['a refusal for an id accepted before', (node: TestNode) => node.refusal(3, 'founding_refused', X), true],
+    ['a rejection for an id accepted before', (node: TestNode) => node.refusal(3, 'founding_refused', X), true],
     ['an acceptance of another id', (node: TestNode) => node.acceptance(3, X), false]
   ] as const) {
     test(`needs all other nodes, even after a restart, once it learns of another cluster through ${what}`, () => {
@@ -140,7 +140,7 @@ suite('the first-listed node', ({ test }) => {
     node.refusal(3, 'founding_refused', X)
     expect.equal(supersedes(), [X])
     node.refusal(3, 'founding_refused', X)
-    expect.equal(supersedes(), [], 'a member would refuse that again and again')
+    expect.equal(supersedes(), [], 'a member would reject that again and again')
     node.step({ kind: 'tick' }, 10_000)
     expect.equal(supersedes(), [X])
   })
@@ -197,13 +197,13 @@ suite('the first-listed node', ({ test }) => {
     const node = new TestNode(setupOf(1))
     expect.is(
       describeFounding(node.setup, node.state),
-      'no other node of the configuration has connected yet; founding the cluster needs 2 of the 3 other nodes'
+      'no other node of the configuration has connected yet; bootstrapping the cluster needs 2 of the 3 other nodes'
     )
     node.hello(2)
     node.acceptance(2, X)
     expect.is(
       describeFounding(node.setup, node.state),
-      `founding cluster ${X} needs 2 of the 3 other nodes; accepted so far: 1, missing: node3, node4`
+      `bootstrapping cluster ${X} needs 2 of the 3 other nodes; accepted so far: 1, missing: node3, node4`
     )
   })
 })

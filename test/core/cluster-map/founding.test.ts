@@ -120,14 +120,14 @@ suite('a named node', ({ test }) => {
     const node = new TestNode(setupOf(2))
     expect.is(
       describeFounding(node.setup, node.state),
-      'waiting for node1, the first-listed node, to found the cluster'
+      'waiting for node1, the first-listed node, to bootstrap the cluster'
     )
     node.proposal(X)
     const advice = (founder: string): string =>
       `accepted cluster ${X}; waiting for its map. If this takes long, start ${founder}, or empty this node's data directory if that cluster was never used`
     expect.is(describeFounding(node.setup, node.state), advice('node1'))
     const alone = new TestNode(setupOf(2, { role: 'lone', names: [node.setup.ownName] }), { record: { accepted: X } })
-    expect.is(describeFounding(alone.setup, alone.state), advice('the node that founds it'))
+    expect.is(describeFounding(alone.setup, alone.state), advice('the node that bootstraps it'))
     node.map(mapOf(X))
     expect.is(describeFounding(node.setup, node.state), '')
   })

@@ -61,7 +61,7 @@ suite('a node that expects others', ({ test }) => {
     const [stranded, successor] = [promised(), new Node(expectingSetup(1, 2, 1))]
     talk([stranded, successor])
     expect.match(stranded.waiting, /with node1, which is gone.*empty its data directory/)
-    expect.match(successor.waiting, 'an interrupted founding binds node2')
+    expect.match(successor.waiting, 'an interrupted bootstrap binds node2')
   })
 
   test('does not bootstrap a cluster alone after it has promised, when it is started without expect', () => {

@@ -111,9 +111,9 @@ suite('the first map', ({ test }) => {
       [plan(2, [1, 3]), /not in the configuration/],
       [plan(2, [1], { replicaSets: [[0]] }), /one replica set per partition/],
       [plan(2, [1], { replicaSets: [[0], [2]] }), /not all members/],
-      [plan(2, [1], { replicaSets: [[0], [0, 0]] }), /would be refused/],
-      [plan(2, [1], { partitionCount: 3 }), /would be refused/],
-      [plan(MAP_MEMBER_COUNT_MAX + 1, [1]), /would be refused/]
+      [plan(2, [1], { replicaSets: [[0], [0, 0]] }), /would be rejected/],
+      [plan(2, [1], { partitionCount: 3 }), /would be rejected/],
+      [plan(MAP_MEMBER_COUNT_MAX + 1, [1]), /would be rejected/]
     ] as const)
       expect.throws(() => foundMap(wrong), pattern)
   })
@@ -368,7 +368,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
         [4, 'node2', false],
         [5, 'node3', false]
       ],
-      'if the file places the copies, their names remain'
+      'if the file places the replicas, their names remain'
     )
     expect.equal(
       successors.partitions.map(({ replicas }) => replicas),

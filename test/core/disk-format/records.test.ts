@@ -259,7 +259,7 @@ suite('value records', ({ test }) => {
   test('with a correct checksum but an invalid content are rejected with the name of their key', () => {
     for (const [hex, pattern] of [
       ['', /unknown value format/],
-      ['0201', /this copy has no bytes of the value/],
+      ['0201', /this replica has no bytes of the value/],
       ['0401', /unknown value format 4/],
       ['6001', /unknown value type 6, which needs a newer version/],
       ['f101000000000000', /unknown value type 15/],

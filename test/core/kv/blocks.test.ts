@@ -227,7 +227,7 @@ suite('a block', ({ test }) => {
       [blockOf([a, { ...b, bucket: 1 }]), /key 2 is of another bucket/],
       [blockOf([a, saved('b')], { mode: 'keep' }), /key 2 is a deletion/],
       [blockOf(many), /more than 1024 keys/],
-      [blockOf([a], { keys: encodeSavedKeys([a, b]).subarray(0, -1) }), /key 2 is cut off/]
+      [blockOf([a], { keys: encodeSavedKeys([a, b]).subarray(0, -1) }), /key 2 is truncated/]
     ] as const)
       expect.throws(() => {
         checkBlock(block)
@@ -236,7 +236,7 @@ suite('a block', ({ test }) => {
     expect.equal(decodeSentBlocks(encodeSentBlocks([sent, sent])), [sent, sent])
     expect.throws(
       () => decodeSentBlocks(encodeSentBlocks([sent, sent]).subarray(0, -1)),
-      /block 2, at byte 31, is cut off/
+      /block 2, at byte 31, is truncated/
     )
   })
 })

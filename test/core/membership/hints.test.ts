@@ -104,7 +104,7 @@ suite('membership: hints and stalls', ({ test }) => {
         .flatMap((effects) => effects.sends)
         .filter(({ message }) => message.kind === 'ping').length
     }
-    expect.ok(pings <= 3 + 3, `${pings} pings in 3 s, answered at once`)
+    expect.ok(pings <= 3 + 3, `${pings} pings in 3 s, acknowledged at once`)
   })
 
   test('[M23] a ping in flight is sent again when its connection closes, but only a few times', () => {

@@ -101,7 +101,7 @@ suite('membership: joining and dying', ({ test }) => {
     const pinged = sends.filter(({ message }) => message.kind === 'ping').map(({ to }) => to)
     expect.equal(pinged.sort(), [2, 2, 2, 2, 3, 3, 3, 3].map(peerOf), 'once a second while the node is alone')
     const synced = sends.filter(({ message }) => message.kind === 'digest' && message.reply).map(({ to }) => to)
-    expect.ok(synced.length >= 3 && synced.every((peer) => peer === peerOf(2)), 'with the peer that answers')
+    expect.ok(synced.length >= 3 && synced.every((peer) => peer === peerOf(2)), 'with the peer that responds')
     solo.hear(4, record(2, 'alive@1.4'))
     expect.is(solo.stateOf(2), 'unknown', 'this record is older than the remembered one')
     solo.hear(4, record(2, 'alive@1.5'))
@@ -161,7 +161,7 @@ suite('membership: joining and dying', ({ test }) => {
     }
     world.connect(...pair)
     expect.ok(world.runUntil(() => world.isOneView, 10_000) <= 5000)
-    expect.equal(asked, [0, 0], 'both sent a digest, so neither asks for records that are being sent')
+    expect.equal(asked, [0, 0], 'both sent a digest, so neither requests records that are being sent')
   })
 
   test('two nodes that join at the same time send each other their own record, and request no record that is already being sent', () => {

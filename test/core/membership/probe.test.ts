@@ -190,7 +190,7 @@ suite('membership: probing', ({ test }) => {
     helper.core.step(peerOf(2), suspect.core.takeEffects().sends[0]!.message, 0)
     const [answer] = helper.core.takeEffects().sends
     prober.core.step(peerOf(3), answer!.message, 3500)
-    expect.is(prober.stateOf(2), 'alive@1.1', "the helper's answer carries the refutation")
+    expect.is(prober.stateOf(2), 'alive@1.1', "the helper's ack carries the refutation")
   })
 
   // The 900 ms case uses a longer network delay (`delayMs`) than usual. With the usual 1–5 ms, every ack would still

@@ -53,7 +53,7 @@ suite('balance', ({ test }) => {
         if (count >= 3)
           expect.ok(
             newcomers(sets, next) <= own + Math.ceil(own / 10),
-            `${partitions} partitions, member ${count + 1} leaves with ${own} copies: ${newcomers(sets, next)} move`
+            `${partitions} partitions, member ${count + 1} leaves with ${own} replicas: ${newcomers(sets, next)} move`
           )
         sets = next
       }
@@ -91,7 +91,7 @@ suite('balance', ({ test }) => {
     expect.equal(
       balance({ partitions: [[1, 2]], members: [1, 2, 3], receivers: [1, 2], replicaCount: 3 }),
       [[1, 2]],
-      'there is no member for a third copy'
+      'there is no member for a third replica'
     )
   })
 

@@ -56,7 +56,7 @@ class Cluster {
     expect.ok(this.underWay.size <= movesMax, 'too many moves at once')
     expect.ok(
       [...this.arrivals().values()].every(({ length }) => length <= perMemberMax),
-      'too many copies are sent to one member'
+      'too many replicas are sent to one member'
     )
     return moves
   }
@@ -128,7 +128,7 @@ suite('moves', ({ test }) => {
         [1, 2, 9]
       ]
     }
-    expect.is(numbersOf(nextMoves(oneGone))[0], 3, 'it has as many living copies as others')
+    expect.is(numbersOf(nextMoves(oneGone))[0], 3, 'it has as many living replicas as others')
   })
 
   test('wait while the maximum number is in progress', () => {

@@ -296,7 +296,7 @@ export class Bench {
 
   propose(size = 1, mayLag = false): LogIndex {
     const proposal = this.group.propose('commands', new Uint8Array(size), mayLag)
-    if (proposal.kind !== 'accepted') throw new Error(`refused: ${proposal.reason}`)
+    if (proposal.kind !== 'accepted') throw new Error(`rejected: ${proposal.reason}`)
     this.take()
     return proposal.index
   }
@@ -328,7 +328,7 @@ export class Bench {
   lead(): this {
     this.pass(this.group.nextDeadlineMs - this.nowMs)
     const asked = this.peekSent('vote-request')[0]
-    if (asked === undefined) throw new Error('no pre-vote was asked for')
+    if (asked === undefined) throw new Error('no pre-vote was requested')
     this.step(2, voteReply(asked.term, true, true))
       .step(3, voteReply(asked.term, true, true))
       .flush()

@@ -445,7 +445,7 @@ class Chaos {
         if (id === undefined || node.readsRefused.includes(id)) id = cluster.read(node)
         return node.readsReady.includes(id)
       }
-      if (!cluster.run(untilMs, isAnswered)) throw new Error(`liveness: member ${node.member} answers no read`)
+      if (!cluster.run(untilMs, isAnswered)) throw new Error(`liveness: member ${node.member} serves no read`)
     }
     this.#demandRemovalNotice(untilMs)
     if (cluster.anomalies.length > 0) throw new Error(`anomalies: ${cluster.anomalies.join('; ')}`)

@@ -20,7 +20,7 @@ suite('the checks of the chaos runs', ({ test }) => {
     ['acknowledges-at-proposal', /was acknowledged, \d+ are committed/],
     ['acknowledges-by-index', /was acknowledged, but/],
     ['reads-at-once', /stale read/],
-    ['loses-tail', /leader completeness|durable copies|safety|matching|another state/]
+    ['loses-tail', /leader completeness|durable replicas|safety|matching|another state/]
   ]
   for (const [fault, shows] of table) {
     test(`find a driver that ${fault.replaceAll('-', ' ')}`, () => {

@@ -279,7 +279,7 @@ export class Cluster implements SnapshotCluster {
 
   #answer(node: Node, id: number): void {
     const read = node.reads.get(id)
-    if (read === undefined) throw new Error(`member ${node.member} answered read ${id} twice`)
+    if (read === undefined) throw new Error(`member ${node.member} served read ${id} twice`)
     node.reads.delete(id)
     node.readsReady.push(id)
     this.readsAnswered++
@@ -402,7 +402,7 @@ export class Cluster implements SnapshotCluster {
     }
     for (const id of effects.readsReady) this.#answer(node, id)
     for (const id of effects.readsRefused) {
-      if (!node.reads.delete(id)) throw new Error(`member ${node.member} refused read ${id} twice`)
+      if (!node.reads.delete(id)) throw new Error(`member ${node.member} rejected read ${id} twice`)
       node.readsRefused.push(id)
     }
     this.anomalies.push(...effects.anomalies)

@@ -326,7 +326,7 @@ suite('changes of the configuration', ({ test }) => {
     expect.is(
       bench.peekSent('append', 4).length,
       0,
-      'a refusal that is no newer than the last confirmation is a late one'
+      'a rejection that is no newer than the last confirmation is a late one'
     )
     bench.step(4, refused(term, 0, 0, probe!.round))
     expect.is(matchOf(bench, 4), 0)

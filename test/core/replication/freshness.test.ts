@@ -24,9 +24,9 @@ suite('the time as of which a replica has all writes', ({ test }) => {
     const bench = follower()
     bench.nowMs = 60_000
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 2, heard: 1 })).flush()
-    expect.is(bench.group.asOfMs, 100, 'the time of the answer to round 1')
+    expect.is(bench.group.asOfMs, 100, 'the time of the reply to round 1')
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3, heard: 1 })).flush()
-    expect.is(bench.group.asOfMs, 100, 'the same answer proves no more the second time')
+    expect.is(bench.group.asOfMs, 100, 'the same reply proves no more the second time')
   })
 
   test('of a follower that is catching up depends on the entries that it has applied', () => {

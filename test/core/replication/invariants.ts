@@ -137,7 +137,7 @@ export class Invariants {
       demand(
         [this.configuration, ...inForce].some(isMajority),
         () =>
-          `entry ${entry.index} of term ${entry.term} was committed with durable copies at ${[...new Set([...this.configuration.voters, ...inForce.flatMap(({ voters }) => voters)])].filter(holds).join()}, of voters ${this.configuration.voters.join()}`
+          `entry ${entry.index} of term ${entry.term} was committed with durable replicas at ${[...new Set([...this.configuration.voters, ...inForce.flatMap(({ voters }) => voters)])].filter(holds).join()}, of voters ${this.configuration.voters.join()}`
       )
       this.#committed.push(entry)
       this.#hashes.push(mixHash(this.#hashes[entry.index - 1] as number, entry))
@@ -170,7 +170,7 @@ export class Invariants {
     if (message.kind === 'vote-request' && !message.preVote && hardState.term === message.term) {
       demand(
         hardState.vote === from,
-        () => `member ${from} asked for votes in term ${message.term} without its own on disk`
+        () => `member ${from} requested votes in term ${message.term} without its own on disk`
       )
     }
     if (message.kind === 'vote-reply' && !message.preVote && message.granted) {
@@ -253,7 +253,7 @@ export class Invariants {
     demand(
       state.index >= visibleBefore,
       () =>
-        `stale read: member ${member} answered as of ${state.index}, ${visibleBefore} was visible when the read began`
+        `stale read: member ${member} served it as of ${state.index}, ${visibleBefore} was visible when the read began`
     )
     if (state.index > this.visibleIndex) this.visibleIndex = state.index
   }

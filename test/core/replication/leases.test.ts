@@ -156,7 +156,7 @@ suite("a follower's promise", ({ test }) => {
     expect.is(bench.group.term, 2)
     bench.sent = []
     bench.step(3, voteRequest(2, [1, 1])).flush()
-    expect.is(bench.sent.length, 0, 'a refusal would count for the whole term')
+    expect.is(bench.sent.length, 0, 'a rejection would count for the whole term')
     bench.nowMs += PROMISE_MS
     bench.step(3, voteRequest(2, [1, 1])).flush()
     expect.equal(bench.takeSent('vote-reply', 3), [voteReply(2, true)])

@@ -59,10 +59,10 @@ suite('node heartbeats', ({ test }) => {
     for (let delayMs = 1; delayMs < 200; delayMs += 7) {
       const { leader, follower } = agreed()
       follower.step(LEADER, beat(leader, 200), 200 + delayMs)
-      expect.is(follower.takeEffects().heartbeats.length, 1, 'the follower answers')
+      expect.is(follower.takeEffects().heartbeats.length, 1, 'the follower replies')
       expect.ok(
         follower.nextDeadlineMs <= 200 + delayMs + 300,
-        `after an answer at ${200 + delayMs} ms, the next one is due at ${follower.nextDeadlineMs} ms`
+        `after a reply at ${200 + delayMs} ms, the next one is due at ${follower.nextDeadlineMs} ms`
       )
     }
   })
@@ -82,7 +82,7 @@ suite('node heartbeats', ({ test }) => {
     )
     expect.is(follower.heardMs(LEADER, p), -Infinity)
     expect.is(follower.heardMs(LEADER, q), 401)
-    if (answer === undefined) throw new Error('no answer')
+    if (answer === undefined) throw new Error('no response')
     leader.step(FOLLOWER, answer.heartbeat, 402)
     expect.equal(beat(leader, 600).woken, [])
   })
@@ -104,7 +104,7 @@ suite('node heartbeats', ({ test }) => {
       const {
         heartbeats: [answer]
       } = follower.takeEffects()
-      if (answer === undefined) throw new Error(`no answer at ${nowMs}`)
+      if (answer === undefined) throw new Error(`no reply at ${nowMs}`)
       leader.step(FOLLOWER, answer.heartbeat, nowMs + 51)
       expect.equal(leader.takeEffects().heartbeats, [])
       expect.is(leader.contactMs(FOLLOWER, p), nowMs)

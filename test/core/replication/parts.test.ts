@@ -33,7 +33,7 @@ suite('replication data structures', ({ test }) => {
       expect.is(
         voters.quorumValue((each) => values[each - 1] ?? -1),
         agreed,
-        'asked twice'
+        'requested twice'
       )
     }
   })

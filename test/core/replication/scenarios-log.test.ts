@@ -267,7 +267,7 @@ suite('scenarios of the log', ({ test }) => {
       cluster.runFor(4)
     }
     cluster.runFor(1000)
-    expect.ok(cluster.readsAnswered > 300, `${cluster.readsAnswered} reads answered`)
+    expect.ok(cluster.readsAnswered > 300, `${cluster.readsAnswered} reads served`)
     expect.ok(cluster.acknowledgedCount > 200, `${cluster.acknowledgedCount} writes acknowledged`)
   })
 

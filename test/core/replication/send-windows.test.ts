@@ -36,7 +36,7 @@ suite('the window of one member', ({ test }) => {
     window.report(a, LARGE, 0)
     expect.ok(!window.admits(b, 0))
     expect.ok(!window.admits(c, 900))
-    expect.ok(window.admits(c, 1000), 'neither for the answer to the first nor for the turn of the second')
+    expect.ok(window.admits(c, 1000), 'neither for the reply to the first nor for the turn of the second')
   })
 
   test('lets heartbeats overtake only if entries can be what delays them, and is not raised by their quick replies', () => {

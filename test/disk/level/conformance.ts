@@ -518,7 +518,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       await write(disk, put('a', Buffer.alloc(RANGE_READS_BYTES_MAX / 8)))
       const keys = keysOf(await readRanges(disk, ...Array.from({ length: 100 }, () => part('a', 'z'))))
       const count = keys.indexOf('…')
-      expect.ok(count >= 8 && count <= 16, `${count} reads were carried out`)
+      expect.ok(count >= 8 && count <= 16, `${count} reads were executed`)
       expect.equal(
         keys,
         keys.map((_, at) => (at < count ? 'a…' : '…'))

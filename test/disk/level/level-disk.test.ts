@@ -168,7 +168,7 @@ const refusal = async (directory: string): Promise<DiskError> => {
     (error: unknown) => error
   )
   if (failure instanceof DiskError) return failure
-  throw new Error(`not refused: ${String(failure)}`)
+  throw new Error(`not rejected: ${String(failure)}`)
 }
 
 /** The sequence numbers of the batches that a child process left on the disk, in order. Fails if a batch is torn. */

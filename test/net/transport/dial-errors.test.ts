@@ -12,7 +12,7 @@ suite('the reason of a failed dial', ({ test }) => {
       refused: true
     })
     expect.equal(describeDialError(new AggregateError([refusal(1), timeout]), 500), {
-      reason: 'nothing listens at 10.0.0.1:1; no answer within 500 ms',
+      reason: 'nothing listens at 10.0.0.1:1; no response within 500 ms',
       refused: false
     })
     expect.equal(describeDialError(new AggregateError([], 'no address'), 500), { reason: 'no address', refused: false })

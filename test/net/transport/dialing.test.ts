@@ -39,7 +39,7 @@ suite('transport dialling', ({ test, afterEach }) => {
     // libp2p redials a lost peer by itself. A dial that began while b was still stopping can fail in another way.
     await until(
       () =>
-        `a dial is refused: ${a
+        `a dial is rejected: ${a
           .of('dial-failed')
           .map(({ reason }) => reason)
           .join('; ')}`,
@@ -128,8 +128,8 @@ suite('transport dialling', ({ test, afterEach }) => {
     const a = await startTestNode()
     const { peer } = await createIdentity()
     a.transport.send(peer, 'kv', bytes('?'))
-    expect.is(a.inputs.length, 0, 'the answer never comes during the call')
-    await until('an answer', () => a.of('dial-failed').length === 1)
+    expect.is(a.inputs.length, 0, 'the result never comes during the call')
+    await until('a result', () => a.of('dial-failed').length === 1)
     expect.equal(a.of('dial-failed'), [
       { kind: 'dial-failed', target: peer, reason: 'no address of this peer is known', refused: false }
     ])
@@ -150,10 +150,10 @@ suite('transport dialling', ({ test, afterEach }) => {
     )
     expect.is(a.of('peer-connected').find(({ peer }) => peer === b.peer)?.remote, addressOf(b))
     a.transport.dial(addressOf(b))
-    await until('a third answer', () => a.of('peer-connected').length === 3)
+    await until('a third result', () => a.of('peer-connected').length === 3)
     expect.is(a.of('peer-connected')[2]?.peer, b.peer)
     a.transport.dial(bare(addressOf(b)))
-    await until('a fourth answer', () => a.of('peer-connected').length === 4)
+    await until('a fourth result', () => a.of('peer-connected').length === 4)
     expect.is(a.of('peer-disconnected').length, 0)
     expect.is(b.of('peer-connected').length, 1)
     expect.is(a.transport.counters().dials, 2, 'a connected peer is not dialled again')
@@ -162,9 +162,9 @@ suite('transport dialling', ({ test, afterEach }) => {
   test('a node that dials itself gets an error, and never connects to itself', async () => {
     const a = await startTestNode()
     a.transport.dial(addressOf(a))
-    await until('the first answer', () => a.of('dial-failed').length === 1)
+    await until('the first result', () => a.of('dial-failed').length === 1)
     a.transport.dial(bare(addressOf(a)))
-    await until('the second answer', () => a.of('dial-failed').length === 2)
+    await until('the second result', () => a.of('dial-failed').length === 2)
     expect.equal(
       a.of('dial-failed').map(({ reason }) => reason),
       ['self', 'self']
@@ -181,7 +181,7 @@ suite('transport dialling', ({ test, afterEach }) => {
     const { peer } = await createIdentity()
     a.transport.dial('localhost:9080' as Multiaddr)
     a.transport.dial(`${bare(addressOf(b))}/p2p/${peer}` as Multiaddr)
-    await until('both answers', () => a.of('dial-failed').length === 2)
+    await until('both results', () => a.of('dial-failed').length === 2)
     const reasons = a
       .of('dial-failed')
       .map(({ reason }) => reason)
@@ -237,8 +237,8 @@ suite('transport dialling', ({ test, afterEach }) => {
     const silent = await listen()
     const a = await startTestNode({ limits: { dialTimeoutMs: 5000, addressDialTimeoutMs: 400 } })
     a.transport.dial(`/ip4/127.0.0.1/tcp/${silent.port}` as Multiaddr)
-    await until('an answer', () => a.of('dial-failed').length === 1, 1500 * slowness())
-    expect.match(a.of('dial-failed')[0]?.reason ?? '', /no answer within 400 ms/)
+    await until('a result', () => a.of('dial-failed').length === 1, 1500 * slowness())
+    expect.match(a.of('dial-failed')[0]?.reason ?? '', /no response within 400 ms/)
     expect.is(a.of('dial-failed')[0]?.refused, false)
     silent.server.close()
   })
@@ -323,7 +323,7 @@ suite('transport secret', ({ test, afterEach }) => {
 
   async function refused(from: TestNode, to: TestNode): Promise<void> {
     from.transport.dial(bare(addressOf(to)))
-    await until('an answer', () => from.of('dial-failed').length > 0)
+    await until('a result', () => from.of('dial-failed').length > 0)
     expect.equal(
       from.of('dial-failed').map((input) => input.reason),
       [WRONG_SECRET]
@@ -346,7 +346,7 @@ suite('transport secret', ({ test, afterEach }) => {
     const [a, b] = await Promise.all([startTestNode({ secret: 'one' }), startTestNode({ secret: 'two' })])
     a.transport.setAddresses(b.peer, [...b.transport.multiaddrs(), NOWHERE])
     a.transport.send(b.peer, 'kv', bytes('?'))
-    await until('an answer', () => a.of('dial-failed').length > 0)
+    await until('a result', () => a.of('dial-failed').length > 0)
     expect.is(a.of('dial-failed')[0]?.reason, WRONG_SECRET)
   })
 

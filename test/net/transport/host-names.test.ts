@@ -24,7 +24,7 @@ suite('a host name', ({ test, after }) => {
     const dial = async (): Promise<void> => {
       const before = node.of('peer-connected').length
       node.transport.dial(`/dns4/peer.test/tcp/${port}` as Multiaddr)
-      await until('the dial is answered', () => node.of('peer-connected').length > before)
+      await until('the dial has a result', () => node.of('peer-connected').length > before)
       await pause(10)
     }
     await dial()

@@ -45,7 +45,7 @@ suite('resolving a name', ({ test }) => {
     const service = serviceOf((name) => records[name])
     expect.equal(await resolveName('/dnsaddr/all', service), {
       multiaddrs: [`/ip4/10.0.0.2/tcp/2/p2p/${peer}`, '/ip4/10.0.0.3/tcp/3'],
-      error: 'the name server gives no answer for down (EAI_AGAIN)'
+      error: 'the name server gives no response for down (EAI_AGAIN)'
     })
     const other = peerOf('other')
     expect.equal((await resolveName(`/dnsaddr/all/p2p/${other}`, service)).multiaddrs, [

@@ -107,7 +107,7 @@ suite('connections of two processes with one identity', ({ test }) => {
     for (const connection of [first, copy, second]) link.add(connection as unknown as Connection)
     first.abort()
     await until(
-      'the second connection is accepted or refused',
+      'the second connection is accepted or rejected',
       () => told.includes('duplicate-connected') || link.connections.size > 1
     )
     expect.equal(

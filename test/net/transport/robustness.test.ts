@@ -211,7 +211,7 @@ suite('transport robustness', ({ test, afterEach }) => {
     expect.ok(framesDropped > 700, `${framesDropped} frames were dropped`)
     expect.ok(framesSent < 100, `${framesSent} frames were sent`)
     await until(
-      'the stream is reset, and the next one starts with a whole frame',
+      'the stream is reset, and the next one starts with a complete frame',
       () => node.transport.counters().streamsLost === 1 && later.length > 10
     )
     expect.ok(

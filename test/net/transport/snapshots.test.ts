@@ -39,8 +39,8 @@ async function nextInput(node: TestNode, stream: number): Promise<Input<'snapsho
     [...node.of('snapshot-frame'), ...node.of('snapshot-closed')].filter((input) => input.stream === stream)
   const before = mine().length
   node.transport.snapshotNext(stream)
-  expect.is(mine().length, before, 'the answer never comes during the call')
-  await until('an answer to snapshotNext', () => mine().length > before)
+  expect.is(mine().length, before, 'the result never comes during the call')
+  await until('a response to snapshotNext', () => mine().length > before)
   return mine().at(-1) as Input<'snapshot-frame'> | Input<'snapshot-closed'>
 }
 
@@ -155,7 +155,7 @@ suite('transport snapshots', ({ test, afterEach }) => {
     await until('the sender is notified', () => outcome.ok === true)
     // `aheadMax` is the peak of snapshot bytes buffered on both sides together. Resident memory is not checked, as it
     // depends mainly on the GC.
-    expect.ok(aheadMax < 6_000_000, `${aheadMax} bytes were under way at once`)
+    expect.ok(aheadMax < 6_000_000, `${aheadMax} bytes were in flight at once`)
   })
 
   test('the longest allowed frame arrives, a longer one fails at the sender', async () => {
@@ -201,7 +201,7 @@ suite('transport snapshots', ({ test, afterEach }) => {
     for (let i = 0; i < 10; i++) await nextInput(b, stream)
     b.transport.snapshotClose(stream, 'the disk is full')
     await until('the sender is notified', () => outcome.ok === false)
-    expect.is(outcome.error, 'the receiver gave up: the disk is full')
+    expect.is(outcome.error, 'the receiver aborted: the disk is full')
     await until('the source is closed', () => ended)
     await pause(20)
     expect.is(b.of('snapshot-closed').length, 0, 'the receiver itself gave up')
@@ -238,7 +238,7 @@ suite('transport snapshots', ({ test, afterEach }) => {
 
   test('a stream is aborted if its receiver never requests a frame', async () => {
     const [a, b] = await pair({ snapshotStallMs: 300 })
-    const outcome = send(a, b, sourceOf(['never asked for']))
+    const outcome = send(a, b, sourceOf(['never requested']))
     await opened(b)
     await until(
       'both sides give up',
@@ -251,7 +251,7 @@ suite('transport snapshots', ({ test, afterEach }) => {
   test('a peer accepts a limited number of snapshots at once', async () => {
     const [a, b] = await pair({ snapshotsPerPeerMax: 2 })
     const outcomes = Array.from({ length: 4 }, () => send(a, b, sourceOf(['x'])))
-    await until('two are refused', () => outcomes.filter(({ ok }) => ok === false).length === 2)
+    await until('two are rejected', () => outcomes.filter(({ ok }) => ok === false).length === 2)
     await opened(b, 2)
     for (const { stream } of b.of('snapshot-opened')) b.transport.snapshotClose(stream, undefined)
     await until('two pass', () => outcomes.filter(({ ok }) => ok === true).length === 2)
@@ -261,7 +261,7 @@ suite('transport snapshots', ({ test, afterEach }) => {
   test('a snapshot for a peer that is not connected fails', async () => {
     const [a, b] = await Promise.all([startTestNode(), startTestNode()])
     const outcome = send(a, b, sourceOf(['x']))
-    expect.is(outcome.ok, undefined, 'the answer never comes during the call')
+    expect.is(outcome.ok, undefined, 'the result never comes during the call')
     await until('it fails', () => outcome.ok === false)
     expect.is(outcome.error, 'the peer is not connected')
   })

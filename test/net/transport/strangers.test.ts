@@ -41,7 +41,10 @@ suite('the data that a transport keeps about disconnected peers', ({ test, after
         await connect(stranger, node)
         await stopTestNodes(stranger)
       }
-      await until('every stranger has disconnected', () => node.of('peer-disconnected').length === STRANGERS)
+      await until(
+        'every unauthenticated peer has disconnected',
+        () => node.of('peer-disconnected').length === STRANGERS
+      )
       let remembered = await node.transport.remembered()
       for (
         const limitMs = Date.now() + 20_000;

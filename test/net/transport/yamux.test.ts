@@ -99,7 +99,7 @@ suite('a connection with another libp2p program', ({ test, afterEach }) => {
     let answers = ''
     socket.on('error', () => {}).on('data', (bytes) => (answers += String(bytes)))
     socket.write('\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n')
-    await until('TLS is refused', () => answers.endsWith('\x03na\n'))
+    await until('TLS is rejected', () => answers.endsWith('\x03na\n'))
     socket.write('\x07/noise\n')
     await until('noise is accepted', () => answers.endsWith('\x07/noise\n'))
     socket.destroy()
@@ -135,7 +135,7 @@ suite('a connection with another libp2p program', ({ test, afterEach }) => {
     for (const size of [0, 100_000]) {
       const { headers } = await connectRaw(node, Buffer.concat([ping(7), data(FLAG.none, Buffer.alloc(size)), ping(8)]))
       await until(
-        'both pings are answered',
+        'both pings are acknowledged',
         () => headers.filter(({ type, flags }) => type === TYPE.ping && flags === FLAG.ack).length === 2
       )
     }
@@ -148,7 +148,7 @@ suite('a connection with another libp2p program', ({ test, afterEach }) => {
       'an unknown type': header(4, FLAG.none, 1),
       'data without a stream': header(TYPE.data, FLAG.none, 0),
       'a stream id of the other side': header(TYPE.windowUpdate, FLAG.syn, 100),
-      'an answer to no ping': header(TYPE.ping, FLAG.ack, 0, 77)
+      'an ack without a ping': header(TYPE.ping, FLAG.ack, 0, 77)
     }
     for (const [name, bytes] of Object.entries(violations)) {
       const { raw, isClosed } = await connectRaw(node)

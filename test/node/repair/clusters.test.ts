@@ -65,7 +65,7 @@ suite('a damaged record with a good copy', ({ test }) => {
     expect.equal([valueOn(world, slave, 'x'), repairedOn(world, slave)], ['2', 1])
     expect.ok(
       recordOn(world, slave, 'x').key[0] === recordOn(world, nodeWith(world, 'master'), 'x').key[0],
-      'no refill'
+      'no resync'
     )
   })
 

@@ -7,7 +7,7 @@ import { filled, findingsOf, forge, integrityOf, KEYS, nodeWith, recordOn, scrub
 suite('the background scrub', ({ test }) => {
   test('completes a cycle on a node that restarts more often than its period', async () => {
     const world = await filled('a', 30_000)
-    expect.is(integrityOf(world, 'a').readBytes, 0, 'a new copy is not due')
+    expect.is(integrityOf(world, 'a').readBytes, 0, 'a new replica is not due')
     world.node('a').disk.corrupt(recordOn(world, 'a', 'x').key, 70)
     for (let count = 0; count < 6 && integrityOf(world, 'a').found === 0; count++) {
       world.crash('a')

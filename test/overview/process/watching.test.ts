@@ -88,7 +88,10 @@ suite('watching the sample cluster', ({ before, test, after }) => {
     urls = (await Promise.all(nodes.map((node) => node.ready()))).map(({ http }) => http)
     readers = [4, 5, 6].map((number) => new StreamReader(urlOf(number)))
     for (const reader of readers)
-      await reader.until('all is well', (seen) => seen.health.status === 'ok' && !mastersIn(seen).includes('-'))
+      await reader.until(
+        'the cluster is healthy',
+        (seen) => seen.health.status === 'ok' && !mastersIn(seen).includes('-')
+      )
   })
 
   after(async () => {
@@ -101,7 +104,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
       'check says OK',
       async () =>
         JSON.stringify(await run('check', urlOf(1))) ===
-        JSON.stringify({ code: 0, out: 'OK: All is well: 6 nodes, 4 partitions; any 1 node may fail.\n' })
+        JSON.stringify({ code: 0, out: 'OK: Healthy: 6 nodes, 4 partitions; any 1 node may fail.\n' })
     )
     const { code, out } = await run('top', urlOf(1))
     expect.ok(code === 0 && /^node6 +alive/m.test(out) && !out.includes('\u001b'), out)
@@ -111,7 +114,8 @@ suite('watching the sample cluster', ({ before, test, after }) => {
     const files = (): string[] => readdirSync(join(directory, 'data/node1')).sort()
     const filesBefore = files()
     const { out } = await run('doctor', `-config=${config}`, '-node=node1')
-    for (const part of ['node1 runs, and answers', 'An fsync takes', 'exchanges messages with']) expect.match(out, part)
+    for (const part of ['node1 is running, and responds', 'An fsync takes', 'exchanges messages with'])
+      expect.match(out, part)
     expect.equal(files(), filesBefore)
     expect.match((await run(`-config=${config}`, '-node=node1')).out, `process ${nodes[0]?.child.pid}`)
     expect.is((await setKey(urlOf(1), 'key', 'value', '?timeout=30000')).status, 200)

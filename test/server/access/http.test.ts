@@ -72,7 +72,7 @@ suite('tokens over HTTP', ({ test }) => {
       const body = encodeSentBlocks([blockOf('a1', 'b'), blockOf('a1', 'a2'), blockOf('a2', 'a1')]).toString()
       const [request, token] = ['POST /v1/blocks?session=the-same-session', grant('a', { write: ['a*'] })]
       expect.match(await send(request, token, body), /^200 .*"forbidden".*"lateAtMs".*key 2 is not above/)
-      expect.match(await send(request, token, body.slice(0, -1)), /^400 .*block 3, at byte \d+, is cut off/)
+      expect.match(await send(request, token, body.slice(0, -1)), /^400 .*block 3, at byte \d+, is truncated/)
       expect.match(await send('POST /v1/blocks', token, body), /^400 .*session/)
       expect.match(await send(request, grant('reader', { read: ['*'] }), body), /^403/)
     }))
@@ -140,7 +140,7 @@ suite('tokens over HTTP', ({ test }) => {
       await until('the write has begun', () => node.held.length > 0)
       revoke('web')
       node.release()
-      await until('both are answered', () => /HTTP.*HTTP.1.1 \d{3}/s.test(client.rest))
+      await until('both get a response', () => /HTTP.*HTTP.1.1 \d{3}/s.test(client.rest))
       expect.match(client.rest, /^HTTP.1.1 401.*HTTP.1.1 401/s)
     }))
 
@@ -204,10 +204,10 @@ suite('tokens over HTTP', ({ test }) => {
           `${request} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${grant('root', { isAdmin: true })}\r\nExpect: 100-continue\r\n` +
             `Content-Type: application/x-www-form-urlencoded\r\nContent-Length: ${body.length}\r\n\r\n`
         )
-        await until('the body is asked for', () => client.rest.includes('100 Continue'))
+        await until('the body is requested', () => client.rest.includes('100 Continue'))
         revoke('root')
         client.write(body)
-        await until(`${request} is answered`, () => /HTTP\/1.1 [2-5]/.test(client.rest))
+        await until(`${request} gets a response`, () => /HTTP\/1.1 [2-5]/.test(client.rest))
         expect.match(client.rest, /HTTP\/1.1 401/, request)
       }
     }))

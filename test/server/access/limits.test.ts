@@ -193,7 +193,7 @@ suite('a client that has taken all of a budget', ({ test }) => {
         `GET /v1/watch?key=a HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${web}\r\n\r\n${get(web, 'big?db=1')}`
       )
       await until(
-        'an answer waits behind the watch',
+        'a response waits behind the watch',
         () => limits.clientNamed('the token web').held[RESOURCES.answerBytes] === 80_000
       )
       const batch = (atomic: boolean, ...writes: object[]): Promise<string> =>
@@ -224,7 +224,7 @@ suite('a client that has taken all of a budget', ({ test }) => {
         expect.match(lines, line)
       holder.close()
       for (const element of elements.slice(1)) {
-        await until('no answer is held', () => limits.clientNamed('the token web').held[RESOURCES.answerBytes] === 0)
+        await until('no response is held', () => limits.clientNamed('the token web').held[RESOURCES.answerBytes] === 0)
         expect.ok((await command('LPOP', 'l')).includes(`["${element}"]`))
       }
     }))
@@ -367,7 +367,7 @@ suite('what a client holds', ({ test }) => {
       const redis = connect()
         .send(['AUTH', first], ['AUTH', second], 'SET c 1')
         .write('*3\r\n$3\r\nSET\r\n$1\r\nd\r\n$100000\r\nv')
-      await until('two writes are under way', () => node.held.length === 2)
+      await until('two writes are in flight', () => node.held.length === 2)
       for (const { socket } of [http, redis]) socket.resetAndDestroy()
       node.release()
       await until('nothing is held', () =>

@@ -54,7 +54,7 @@ suite('log lines that clients cause', ({ test }) => {
       await connect().pipeline([`AUTH ${web}`, ...times(30, () => 'GET b'), ...times(30, () => 'GET a')])
       const count = (all: readonly string[], part: string): number => all.filter((line) => line.includes(part)).length
       expect.equal([count(lines, 'http request (anonymous)'), count(lines, 'http request web')], [10, 10 + 30])
-      expect.equal([count(audited, 'NOAUTH'), count(audited, 'NOPERM')], [10, 10], "the gate's log has the refusals")
+      expect.equal([count(audited, 'NOAUTH'), count(audited, 'NOPERM')], [10, 10], "the gate's log has the rejections")
       expect.is(count(lines, 'redis command'), 1 + 30)
     })
   })

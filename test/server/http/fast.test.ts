@@ -169,7 +169,7 @@ interface Talk {
 async function talk(client: RawClient, { requests, borders, last }: Talk): Promise<string> {
   await sendPieces(client, Buffer.concat(requests), borders)
   await until(
-    'all are answered',
+    'all get a response',
     () => client.rest.toString('latin1').split('HTTP/1.1 ').length > requests.length || client.socket.destroyed
   )
   await sendPieces(client, last, borders)

@@ -107,7 +107,7 @@ export class RawClient {
       if (answer !== undefined) return answer
       if (this.#ended)
         throw new Error(
-          `the connection closed without an answer, after ${JSON.stringify(this.#received.toString('latin1', 0, 200))}`
+          `the connection closed without a response, after ${JSON.stringify(this.#received.toString('latin1', 0, 200))}`
         )
       await new Promise<void>((resolve) => {
         this.#wake = resolve

@@ -26,14 +26,14 @@ function encode(bytes: Uint8Array, choose: (at: number) => number): Buffer {
 
 function parsed(form: string | Buffer): Array<string | undefined> {
   const values = parseForm(Buffer.from(form), fields)
-  if (values instanceof Refusal) throw new Error(`refused: ${JSON.stringify(values.detail)}`)
+  if (values instanceof Refusal) throw new Error(`rejected: ${JSON.stringify(values.detail)}`)
   return values.map((value) => value?.toString('latin1'))
 }
 
 function refused(form: string | Buffer): { field: string; reason: string } {
   const refusal = parseForm(Buffer.from(form), fields)
   if (!(refusal instanceof Refusal) || refusal.detail.code !== 'bad_request')
-    throw new Error(`not refused: ${form.toString('latin1')}`)
+    throw new Error(`not rejected: ${form.toString('latin1')}`)
   return refusal.detail
 }
 

@@ -291,7 +291,7 @@ suite('request bodies that are too large', ({ test }) => {
         isOver = true
       })
       for (let piece = 0; piece < pieces; piece++) {
-        expect.ok(!isOver, `the connection ended before piece ${piece} of ${pieces}`)
+        expect.ok(!isOver, `the connection ended before chunk ${piece} of ${pieces}`)
         client.send(Buffer.alloc(MIB, 'x'))
         await new Promise((resolve) => {
           setTimeout(resolve, 20)

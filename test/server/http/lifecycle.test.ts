@@ -87,7 +87,7 @@ suite('listening', ({ test }) => {
 
   const strays = {
     'a line end': [livez, '\r\n'],
-    'the body of a refused request': ['POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n', 'a=b']
+    'the body of a rejected request': ['POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n', 'a=b']
   } as const
   for (const [what, [request, stray]] of Object.entries(strays)) {
     test(`at the maximum, idle connections are also closed if the last input was ${what}`, () =>
@@ -200,7 +200,7 @@ suite('connections', ({ test }) => {
       await client.closed
     }))
 
-  const kinds = { 'after an answer': get('a'), 'after one of node:http': livez, 'before their first request': '' }
+  const kinds = { 'after a response': get('a'), 'after one of node:http': livez, 'before their first request': '' }
   for (const [kind, request] of Object.entries(kinds)) {
     test(`use TCP keep-alive while they are idle ${kind}`, () =>
       withFixture(request === '' ? { checkIntervalMs: 5 } : {}, async ({ port }) => {
@@ -410,7 +410,7 @@ suite('stopping', ({ test }) => {
     await server.stop(100)
     expect.ok(
       performance.now() - startMs < answerTimeoutMs,
-      'the server does not wait until the client has read its answers'
+      'the server does not wait until the client has read its responses'
     )
     client.close()
   })

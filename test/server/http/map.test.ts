@@ -90,7 +90,7 @@ suite('the cluster map over HTTP', ({ test, before, after, beforeEach }) => {
     )
     await isWatched()
     client.socket.end()
-    await until('it is asked for again', () =>
+    await until('it is requested again', () =>
       fixture.node.calls.some((call) => call.kind === 'watch' && call.timeoutMs === 1000)
     )
     fixture.node.mapChanged({ kind: 'changes', epoch: 7, changes: [] })

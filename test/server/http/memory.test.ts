@@ -142,7 +142,7 @@ suite('the memory of large responses', ({ test }) => {
       while ((await read()) !== 429) {
         // The kernel buffers some megabytes, the rest waits in the process.
         for (const client of stalled) client.send(get)
-        if (performance.now() > endMs) throw new Error('no reader is refused')
+        if (performance.now() > endMs) throw new Error('no reader is rejected')
       }
       for (const client of stalled) client.close()
       while ((await read()) !== 200) if (performance.now() > endMs) throw new Error('the budget was not given back')
@@ -158,7 +158,7 @@ suite('the memory of large responses', ({ test }) => {
       await until('the first waits', () => node.unanswered.length === 1)
       node.mode = { kind: 'at-once' }
       client.send(get, get)
-      await until('the others are answered', () => node.calls.length === 4)
+      await until('the others are served', () => node.calls.length === 4)
       other.send(get)
       expect.is((await other.answer()).status, 429)
       client.socket.resetAndDestroy()

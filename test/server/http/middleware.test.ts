@@ -133,7 +133,7 @@ suite('a middleware', ({ test }) => {
         const client = new RawClient(port)
         if (before !== '') await client.send(before).answer()
         client.send(get('GET /get?key=a', RIGHT))
-        await until('the node is asked', () => node.unanswered.length === 1)
+        await until('the node receives the request', () => node.unanswered.length === 1)
         client.socket.resetAndDestroy()
         await new Promise((resolve) => {
           setTimeout(resolve, 50)
@@ -149,7 +149,7 @@ suite('a middleware', ({ test }) => {
       const client = new RawClient(port)
       for (const request of [get('GET /get?key=a', RIGHT), get('HEAD /get?key=a', RIGHT)]) {
         client.send(request)
-        await until('the node is asked', () => node.unanswered.length === 1)
+        await until('the node receives the request', () => node.unanswered.length === 1)
         await new Promise((resolve) => {
           setTimeout(resolve, 30)
         })

@@ -24,7 +24,7 @@ suite('the fields of a route', ({ test, before, after }) => {
       ['POST /v1/cluster/revoke?member=a&force=yes', 'force: must be true, false, 1 or 0, found "yes"'],
       ['POST /v1/cluster/leave?member=a', 'member: comes twice, in the query and in the body', { member: 'b' }],
       ['POST /v1/lab/faults?kind=melt', 'kind: must be "kill" or "freeze" or "cut", found "melt"'],
-      ['POST /v1/exports?bucket=1.0', 'bucket: must be a whole number from 0 to 1023, found "1.0"'],
+      ['POST /v1/exports?bucket=1.0', 'bucket: must be an integer from 0 to 1023, found "1.0"'],
       ['POST /v1/tokens', 'read: must be a list, found "*"', { name: 'web', read: '*' }],
       ['POST /v1/tokens', 'write: must be a list of strings, found "7"', { name: 'web', write: [7] }],
       ['POST /v1/tokens', 'admin: must be true or false, found "1"', { name: 'web', admin: '1' }],

@@ -392,7 +392,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
         400,
         'ttl: must be a number of seconds above 0 and up to 140737488355, such as 60 or 0.5, found "-1"'
       ],
-      ['/v1/kv/a?db=65536', {}, 400, 'db: must be a whole number from 0 to 65535, found "65536"'],
+      ['/v1/kv/a?db=65536', {}, 400, 'db: must be an integer from 0 to 65535, found "65536"'],
       ['/v1/kv/a%zz', {}, 400, 'key: malformed escape "%zz"'],
       ['/v1/kv/a?key=b', {}, 400, 'key: comes twice'],
       ['/v1/kv/?prefix=a', { method: 'DELETE' }, 400, 'prefix: is not a field'],
@@ -481,12 +481,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
         'operations[0].ttl: must be absent if there is expiresAt, found "5"'
       ],
       ['/v1/batch', batchOf({ checks: [{ key: 'a' }] }), 400, 'checks[0]: must have exactly one of'],
-      [
-        '/v1/batch',
-        batchOf({ checks: [{ key: 'a', revision: -1 }] }),
-        400,
-        'checks[0].revision: must be a whole number'
-      ],
+      ['/v1/batch', batchOf({ checks: [{ key: 'a', revision: -1 }] }), 400, 'checks[0].revision: must be an integer'],
       ...['9223372036854775808', '1.5', '1e18', 'null'].map((by): [string, RequestInit, number, string] => [
         '/v1/batch',
         batchOf(`{"operations":[{"op":"add","key":"a","by":${by}}]}`),

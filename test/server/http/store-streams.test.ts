@@ -196,7 +196,7 @@ suite('watches over HTTP', ({ test }) => {
         'event: reset\nid: start\ndata: {"position":"start"}',
         'data: {"changes":[{"key":"a","kind":"set","value":"1","revision":9,"previous":"/w==","previousEncoding":"base64","db":2}]}',
         'event: current\nid: 12\ndata: {"position":"12"}',
-        'event: ended\nid: 13\ndata: {"error":{"code":"stopping","message":"this node is stopping; nothing was changed, ask another node","outcome":"unchanged"},"position":"13"}',
+        'event: ended\nid: 13\ndata: {"error":{"code":"stopping","message":"this node is stopping; nothing was changed, try another node","outcome":"unchanged"},"position":"13"}',
         ''
       ])
     }))

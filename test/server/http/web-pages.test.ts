@@ -211,7 +211,7 @@ suite('web pages', ({ test }) => {
       expect.is(
         await ask({ Host: 'evil.example', 'Sec-Fetch-Site': 'cross-site', Referer: `${SHOP}/a` }),
         421,
-        'a link to a host name that may have been made to point here: other pages of that name could read the answer'
+        'a link to a host name that may have been made to point here: other pages of that name could read the response'
       )
       expect.is(await ask({ 'Sec-Fetch-Site': 'cross-site', Referer: `http://evil.example/${SHOP}` }), 403)
       expect.is(await ask({ Origin: 'null', Referer: SHOP }, 'POST /set'), 403)

@@ -32,7 +32,7 @@ suite('GET /v1/activity', ({ test }) => {
         expect.ok(names(all.hotKeys).includes(name) && names(all.slowKeys).includes(name), name)
       expect.ok(
         all.slowKeys.every(({ ms }) => ms > 0),
-        'a request that is answered in one turn takes time too'
+        'a request that is served in one turn takes time too'
       )
       const limited = await seenWith('web', { read: ['app:*'], db: [0] })
       expect.equal(

@@ -53,7 +53,7 @@ suite('the meter of requests', ({ test }) => {
     expect.equal(hotKeys.slice(0, 2).map(nameOf), ['hot', 'warm'])
     expectNear(hotKeys[0]?.perSecond, 2000, 0.1)
     expectNear(hotKeys[1]?.perSecond, 200, 0.25)
-    expect.ok((hotKeys[2]?.perSecond ?? NaN) < 0.1, 'a key that was asked once does not seem hot')
+    expect.ok((hotKeys[2]?.perSecond ?? NaN) < 0.1, 'a key that was requested once does not seem hot')
     expectNear(total.readsPerSecond, 20_000, 0.01)
     expectNear(total.readMs?.p50, 1.75, 0.01)
     expectNear(

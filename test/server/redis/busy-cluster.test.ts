@@ -31,7 +31,7 @@ suite('Redis writes in a cluster that is busy', ({ test }) => {
       node.hold()
       const deep = await taken(fixture, sets(400))
       const begunCount = node.held.length
-      expect.ok(keyCount(node.held) >= 128 && keyCount(node.held) < 140, `${keyCount(node.held)} writes are under way`)
+      expect.ok(keyCount(node.held) >= 128 && keyCount(node.held) < 140, `${keyCount(node.held)} writes are in flight`)
       const short = await taken(fixture, ['SET a 1', 'SET b 1', 'SET c 1'])
       expect.is(node.held.length, begunCount + 3)
       node.release()
@@ -47,7 +47,7 @@ suite('Redis writes in a cluster that is busy', ({ test }) => {
       const clients = []
       for (let client = 0; client < 8; client++)
         clients.push(await taken(fixture, [['MSET', ...times(200, (at) => [`${client}:${at}`, 'v']).flat()]]))
-      expect.ok(keyCount(fixture.node.held) < 280, `${keyCount(fixture.node.held)} writes are under way`)
+      expect.ok(keyCount(fixture.node.held) < 280, `${keyCount(fixture.node.held)} writes are in flight`)
       fixture.node.release()
       for (const { replies } of clients) expect.equal(await replies, ['+OK'])
     }))

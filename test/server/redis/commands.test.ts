@@ -264,7 +264,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['SELECT 2', OK],
     ['GET c', 'nil']
   ],
-  'database 0 does some commands key by key, and refuses others without a common tag': [
+  'database 0 does some commands key by key, and rejects others without a common tag': [
     ['SELECT 0', OK],
     ['MSET a 1 b 2 c 3', OK],
     ['MGET c x a', '["3", nil, "1"]'],
@@ -331,7 +331,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['QUIT', OK],
     ['PING', 'closed']
   ],
-  'tools get the answers that they need': [
+  'tools get the replies that they need': [
     ['INFO', /redis_version:7\.0\.15\r\n[^]*loading:0\r\n[^]*role:master/],
     ['INFO cluster', '"# Cluster\r\ncluster_enabled:0\r\n"'],
     ['CONFIG GET MAXMEMORY-p*', '["maxmemory-policy", "noeviction"]'],
@@ -390,7 +390,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['DELIFEQ a 9223372036854775807', QUEUED],
     ['EXEC', /^\[\+OK, -ERR .*overflow, 1\]$/]
   ],
-  'a transaction that lacks a command is not carried out': ['NOSUCH', 'GET', 'GET ', 'DBSIZE', 'HELLO 3'].flatMap(
+  'a transaction that lacks a command is not executed': ['NOSUCH', 'GET', 'GET ', 'DBSIZE', 'HELLO 3'].flatMap(
     (refused): Dialogue => [
       ['MULTI', OK],
       ['SET a 1', QUEUED],
@@ -425,7 +425,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['ZRANGE z 0 -1 WITHSCORES', QUEUED],
     ['EXEC', '[[], 1, ["0", ["z"]], -ERR invalid cursor, ["m", "1"]]']
   ],
-  'what GoKeyDB lacks is refused by its name': [
+  'what GoKeyDB lacks is rejected by its name': [
     ['XREADGROUP GROUP g c STREAMS s >', /^-UNSUPPORTED unknown command 'XREADGROUP', .*no consumer groups/],
     ['FCALL f 0', /no functions/],
     ['FUNCTION LOAD f', /no functions/],

@@ -130,7 +130,7 @@ suite('pipelines and their memory', ({ test }) => {
     withRedis({}, async ({ connect, node }) => {
       node.hold()
       const client = connect().send('INCRBY a 1', 'PING', 'INCRBY b 2', 'INCRBY c 3')
-      await until('all are under way', () => node.held.length === 3)
+      await until('all are in flight', () => node.held.length === 3)
       for (const call of node.held.splice(0).reverse()) (await call.carryOut())()
       expect.equal(await client.replies(4), ['1', '+PONG', '2', '3'])
     }))
@@ -212,7 +212,7 @@ suite('pipelines and their memory', ({ test }) => {
       await client.ask(['SET', 'a', 'v'.repeat(200 * KIB)])
       node.hold()
       client.send('GET slow', 'GETDEL a')
-      await until('both are under way', () => node.held.length === 2)
+      await until('both are in flight', () => node.held.length === 2)
       const answer = await node.held.pop()?.carryOut()
       answer?.()
       node.release()
@@ -228,7 +228,7 @@ suite('pipelines and their memory', ({ test }) => {
       await client.ask(['MSET', ...['a', 'b'].flatMap((key) => [key, 'v'.repeat(200 * KIB)])])
       node.hold()
       client.send('GET slow', 'GETDEL a', 'GETDEL b')
-      await until('all are under way', () => node.held.length === 3)
+      await until('all are in flight', () => node.held.length === 3)
       for (const call of node.held.splice(1)) (await call.carryOut())()
       node.release()
       expect.equal(

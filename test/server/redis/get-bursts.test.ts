@@ -149,7 +149,7 @@ suite('bursts of GET', ({ test }) => {
       await seen(connect())
       node.hold()
       burst.answer([undefined])
-      await until('the read and the write are under way', () => node.held.length === 2)
+      await until('the read and the write are in flight', () => node.held.length === 2)
       node.release()
       expect.equal(await client.replies(2), ['nil', '+OK'])
     }))

@@ -90,7 +90,7 @@ suite('Redis clients while others hold the budget for commands', ({ test }) => {
         const idle = connect((await http.listen('127.0.0.1', 0)).port).write(
           'GET /get?key=a HTTP/1.1\r\nHost: localhost\r\n\r\n'
         )
-        await until('the request is answered', () => idle.rest !== '')
+        await until('the request gets a reply', () => idle.rest !== '')
         await converse(
           connect(
             await redis.listen('127.0.0.1', 0, (socket, to) => {
@@ -170,7 +170,7 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
         return String(transaction?.operations[0]?.key) === 'k0'
       })
       const client = connect().send(['MSET', ...keys.flatMap((key) => [key, 1])], 'INCR k1099', ['EXISTS', ...keys])
-      await until('the first keys are under way', () => operationCount >= 1024)
+      await until('the first keys are in flight', () => operationCount >= 1024)
       expect.is(operationCount, 1024)
       node.release()
       expect.equal(await client.replies(3), ['+OK', '2', '1100'])

@@ -29,7 +29,7 @@ suite('Redis clients that read late', ({ test }) => {
       for (let count = 1; redis.held.replyBytes < 15 * MIB; count++) {
         const before = node.callCount
         client.send('GET a')
-        await until(`GET ${count} is answered`, () => node.callCount > before && redis.held.commandCount === 0)
+        await until(`GET ${count} gets a reply`, () => node.callCount > before && redis.held.commandCount === 0)
       }
       node.hold()
       client.send('GET a', ...Array.from({ length: 1100 }, () => 'PING'))

@@ -7,7 +7,7 @@ import type { RedisFixture } from './fixture.js'
 async function heldReads({ connect, node, redis }: RedisFixture): Promise<void> {
   node.hold() // disables the fast path for runs of GETs
   connect().send(...Array.from({ length: 100 }, (_each, at) => `GET k${at}`))
-  await until('the reads are under way', () => redis.held.commandCount === 100 && node.held.length >= 16)
+  await until('the reads are in flight', () => redis.held.commandCount === 100 && node.held.length >= 16)
   expect.is(node.held.length, 16)
 }
 
@@ -24,7 +24,7 @@ suite('how many reads of a Redis pipeline are in flight', ({ test }) => {
       }
       expect.ok(
         fixture.node.held.length >= 2 && fixture.node.held.length <= 4,
-        `${fixture.node.held.length} reads are under way`
+        `${fixture.node.held.length} reads are in flight`
       )
     }))
 

@@ -159,7 +159,7 @@ suite('SENTINEL', ({ test }) => {
       await converse(connect(), [
         [ADDRESS, 'nil[]'],
         ['SENTINEL MASTERS', '[]'],
-        ['SENTINEL MASTER x', /ask another sentinel/]
+        ['SENTINEL MASTER x', /try another sentinel/]
       ])
     }))
 })

@@ -100,7 +100,7 @@ suite('bursts of SET', ({ test }) => {
     withRedis({}, async (fixture) => {
       const { node, redis } = fixture
       const client = (await admitted(fixture)).send('SET a 1', 'SET b 2')
-      await until('both are under way', () => node.held.length === 2)
+      await until('both are in flight', () => node.held.length === 2)
       node.held.pop()?.pass()
       await until('the second is done', () => redis.held.commandCount === 1)
       await redis.stop(20)

@@ -171,7 +171,7 @@ class Gateway {
       }
     } catch (error) {
       const problem = signal.aborted
-        ? `it has not answered within ${this.#timeoutMs / 1000} s`
+        ? `it has not responded within ${this.#timeoutMs / 1000} s`
         : connectionProblemOf((error as Error).cause ?? error)
       const advice = !isTls && /hang up|ECONNRESET|Parse Error/.test(problem) ? '; if it wants TLS, write etcds://' : ''
       throw new EtcdError(CODE.unavailable, `${problem}${advice}`, error)
@@ -193,7 +193,7 @@ class Gateway {
       )
     throw new EtcdError(
       status >= 500 ? CODE.unavailable : 0,
-      `${path} has answered ${status}; this must be the client port of etcd 3.4 or newer, with enable-grpc-gateway`
+      `${path} responded with ${status}; this must be the client port of etcd 3.4 or newer, with enable-grpc-gateway`
     )
   }
 }

@@ -78,7 +78,7 @@ class Lines {
 
   /** A last line without a line break counts if it is complete. */
   end(batch: Batch): void {
-    this.#finish(batch, 'it is cut off, so the rest of the input is probably missing')
+    this.#finish(batch, 'it is truncated, so the rest of the input is probably missing')
     this.#close(batch)
   }
 

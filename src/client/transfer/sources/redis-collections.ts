@@ -173,7 +173,7 @@ async function* readLarge(found: Found, length: number, count: number, reading: 
         found.key,
         batch,
         reading,
-        'the list has changed while it was read; stop its writers, and repeat the import'
+        'the list has changed while it was read; stop its writers, and retry the import'
       )
     else isGoing = addPage(found, items, { takenCount, lastTaken, closing }, batch, reading) && next !== undefined
     const elements = way.elements(items ?? [])
@@ -232,7 +232,7 @@ function addPage(
       : historyOf(key, accepted(info, 'XINFO STREAM') as Replies, takenCount + elements.length, reading)
   const [newestId = '0-0'] = elements.at(-1) ?? lastTaken ?? []
   if (history !== undefined && idNumber(history[0] as string) < idNumber(newestId)) {
-    refuseChanged(key, batch, reading, 'the stream has begun again with lower ids while it was read; repeat the import')
+    refuseChanged(key, batch, reading, 'the stream has begun again with lower ids while it was read; retry the import')
     return false
   }
   return batch.addElements({ database, key, expiresAtMs, type, elements, history, isFirst, isLast })

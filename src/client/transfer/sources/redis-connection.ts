@@ -24,7 +24,7 @@ export type Command = readonly string[]
 const BULK_BYTES_MAX = VALUE_SIZE_BYTES_MAX + 1
 const LINE_BYTES_MAX = 64 * 1024
 const [CR, LF] = [0x0d, 0x0a]
-const NOT_REDIS = 'the answer is not that of a Redis; check the port'
+const NOT_REDIS = 'the reply is not from a Redis server; check the port'
 
 /** An incremental RESP2 reply parser. Chunks may be split anywhere. */
 export class ReplyReader {

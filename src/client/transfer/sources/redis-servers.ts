@@ -5,7 +5,7 @@ import { hostText, PASSWORD_ADVICE } from './source.js'
 import type { Server, SourceOptions } from './source.js'
 
 const SLOT_COUNT = 16_384
-const RESHARDING = 'repeat the import when its slots have stopped moving'
+const RESHARDING = 'retry the import when its slots have stopped moving'
 
 /** One server with keys: a Redis by itself, or a master of a cluster. */
 export interface Holder {
@@ -25,7 +25,7 @@ export function accepted(reply: Reply | undefined, command: string): Exclude<Rep
       : /^(MOVED|ASK|TRYAGAIN) /.test(reply.text)
         ? `; the cluster has changed, so ${RESHARDING}`
         : ''
-  throw new Error(`${command} was refused: ${reply.text}${advice}`)
+  throw new Error(`${command} was rejected: ${reply.text}${advice}`)
 }
 
 export const textOf = (reply: Reply | undefined): string =>
@@ -44,7 +44,7 @@ export async function logIn(server: Server, options: SourceOptions): Promise<Red
     throw new Error(
       reply.text.startsWith('DENIED')
         ? `${hostText(server)} is in protected mode, and takes only connections from its own machine`
-        : `${hostText(server)} has refused the password, or needs none; ${PASSWORD_ADVICE}`
+        : `${hostText(server)} has rejected the password, or needs none; ${PASSWORD_ADVICE}`
     )
   } catch (error) {
     connection.close()

@@ -111,10 +111,13 @@ export const ASSIGNMENT_COMMANDS: readonly Command[] = [
   writing('SETNX key value', 3, 'Sets a key that does not exist', (key, [, value], context) =>
     Number(set(key, value, { condition: 'nx' }, context) === OK)
   ),
-  writing('SETEX key seconds value', 4, 'Sets a key that ends after some seconds', (key, [, seconds, value], context) =>
-    set(key, value, { expiry: positiveExpiry(seconds, 'ex', 'setex') }, context)
+  writing(
+    'SETEX key seconds value',
+    4,
+    'Sets a key that expires after some seconds',
+    (key, [, seconds, value], context) => set(key, value, { expiry: positiveExpiry(seconds, 'ex', 'setex') }, context)
   ),
-  writing('PSETEX key ms value', 4, 'Sets a key that ends after some milliseconds', (key, [, ms, value], context) =>
+  writing('PSETEX key ms value', 4, 'Sets a key that expires after some milliseconds', (key, [, ms, value], context) =>
     set(key, value, { expiry: positiveExpiry(ms, 'px', 'psetex') }, context)
   ),
   writing('GETSET key value', 3, 'Sets a key and returns its old value', (key, [, value], context) =>

@@ -56,7 +56,7 @@ function parseOptions(args: Args): string[] {
 }
 
 function expire(name: string, unit: TimeUnit, amount: string): Command {
-  return writing(`${name} key ${amount} [NX|XX|GT|LT]`, -3, 'Sets when a key ends', (key, args, { keys }) => {
+  return writing(`${name} key ${amount} [NX|XX|GT|LT]`, -3, 'Sets when a key expires', (key, args, { keys }) => {
     const options = parseOptions(args.slice(2))
     const expiry = anyExpiry(args[1], unit, name.toLowerCase())
     const entry = keys.find(key)
@@ -89,10 +89,10 @@ export const EXPIRY_COMMANDS: readonly Command[] = [
   expire('PEXPIRE', 'px', 'ms'),
   expire('EXPIREAT', 'exat', 'unix-seconds'),
   expire('PEXPIREAT', 'pxat', 'unix-ms'),
-  ending('TTL', 'Returns the seconds until a key ends', 1000, now),
-  ending('PTTL', 'Returns the milliseconds until a key ends', 1, now),
-  ending('EXPIRETIME', 'Returns when a key ends, in seconds since 1970', 1000, () => 0),
-  ending('PEXPIRETIME', 'Returns when a key ends, in milliseconds since 1970', 1, () => 0),
+  ending('TTL', 'Returns the seconds until a key expires', 1000, now),
+  ending('PTTL', 'Returns the milliseconds until a key expires', 1, now),
+  ending('EXPIRETIME', 'Returns when a key expires, as Unix time in seconds', 1000, () => 0),
+  ending('PEXPIRETIME', 'Returns when a key expires, as Unix time in milliseconds', 1, () => 0),
   writing('PERSIST key', 2, 'Removes the expiry of a key', (key, _args, { keys }) => {
     if (keys.find(key)?.expiresAtMs === undefined) return 0
     keys.setExpiry(key, undefined)

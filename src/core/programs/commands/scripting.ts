@@ -49,7 +49,7 @@ function denial(words: Words, command: Command | undefined, rights: ScriptRights
   if (denied === undefined) return undefined
   const what = isChannel ? 'publish to the channel' : `${right} the key`
   return errorReply(
-    `NOPERM the token ${rights.who} may not ${what} "${shown(denied)}"; "gokeydb token list" shows its rights`
+    `NOPERM the token ${rights.who} may not ${what} "${shown(denied)}"; "gokeydb token list" shows its permissions`
   )
 }
 

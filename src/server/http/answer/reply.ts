@@ -107,7 +107,7 @@ export const requestsOverloaded: KvErrorDetail = {
 /** The error for when too many requests for reports are pending. */
 export const reportsOverloaded: KvErrorDetail = {
   code: 'overloaded',
-  reason: 'too many reports are being asked for',
+  reason: 'too many report requests are in flight',
   retryAfterSeconds: 1
 }
 
@@ -121,7 +121,7 @@ export const bodiesOverloaded: KvErrorDetail = {
 /** The error for when the server already holds too many bytes of large responses. */
 export const answersOverloaded: KvErrorDetail = {
   code: 'overloaded',
-  reason: 'too many bytes of answers at once',
+  reason: 'too many response bytes at once',
   retryAfterSeconds: 1
 }
 

@@ -120,7 +120,7 @@ function errorAtStop({ isBegun, isSafe, key }: OrderedRequest): KvErrorDetail {
   if (!isBegun || isSafe) return { code: 'stopping' }
   return {
     code: key === undefined ? 'change_unknown' : 'write_unknown',
-    reason: 'this node stopped before the request was answered'
+    reason: 'this node stopped before it responded to the request'
   }
 }
 

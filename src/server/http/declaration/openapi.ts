@@ -139,7 +139,7 @@ export function openApiDocument(routes: readonly Route[]): object {
       title: 'GoKeyDB',
       version: VERSION,
       description:
-        'A replicated key-value store. Any node answers any request. `x-itemSchema` describes each line of NDJSON, and the data of each server-sent event.',
+        'A replicated key-value store. Any node serves any request. `x-itemSchema` describes each line of NDJSON, and the data of each server-sent event.',
       license: { name: 'MIT', identifier: 'MIT' }
     },
     paths: withReferences(paths, schemas),

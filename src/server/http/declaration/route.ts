@@ -170,7 +170,7 @@ export const errorAnswer = (description: string): AnswerShape => jsonAnswer(desc
 export const changeAnswers = (done: Fields): Route['answers'] => ({
   200: jsonAnswer('The change is decided.', object(done)),
   404: errorAnswer('There is no such member.'),
-  409: errorAnswer('The change is refused.')
+  409: errorAnswer('The change is rejected.')
 })
 
 /**

@@ -35,7 +35,7 @@ const describable =
 
 export const text = describable(expecting(v.string(), 'a string'))
 export const number = describable(expecting(v.number(), 'a number'))
-export const whole = describable(expecting(v.pipe(v.number(), v.integer(), v.minValue(0)), 'a whole number'))
+export const whole = describable(expecting(v.pipe(v.number(), v.integer(), v.minValue(0)), 'an integer'))
 export const flag = describable(expecting(v.boolean(), 'true, false, 1 or 0'))
 /** A field of a query or a form that need not be UTF-8. The document calls it a string. */
 export const bytes = describable(expecting(v.custom<Buffer>(Buffer.isBuffer), 'a string'))
@@ -49,7 +49,7 @@ export const requiredText = (expected: string, description: string, example: str
 export const wholeBetween = (
   least: number,
   most: number,
-  expected = `a whole number from ${least} to ${most}`
+  expected = `an integer from ${least} to ${most}`
 ): v.GenericSchema<number> => expecting(v.pipe(v.number(), v.integer(), v.minValue(least), v.maxValue(most)), expected)
 
 /**

@@ -5,7 +5,7 @@ import { Refusal, badRequest, quote } from './refusal.js'
 /** The checks of the routes that parse their requests themselves, and the wording that the schemas share with them. */
 
 export const DECIMAL_NUMBER = /^(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)$/
-export const EXPECTED_TIMEOUT = `a whole number of milliseconds, 1 to ${TIMEOUT_MS_MAX}`
+export const EXPECTED_TIMEOUT = `an integer number of milliseconds, 1 to ${TIMEOUT_MS_MAX}`
 export const expectedSeconds = (secondsMax: number): string =>
   `a number of seconds above 0 and up to ${secondsMax}, such as 60 or 0.5`
 export const secondsToMs = (seconds: number): number => Math.max(1, Math.round(seconds * 1000))
@@ -64,7 +64,7 @@ export function checkWhole(field: string, given: unknown, least: number, most: n
   const number = typeof given === 'number' ? given : /^[0-9]{1,16}$/.test(textOf(given)) ? Number(textOf(given)) : NaN
   return Number.isInteger(number) && number >= least && number <= most
     ? number
-    : badValue(field, `a whole number from ${least} to ${most}`, given)
+    : badValue(field, `an integer from ${least} to ${most}`, given)
 }
 
 /** Parses the number of a database. The default is 0. */

@@ -28,7 +28,7 @@ const activitySchema = s.object({
   total: rates,
   nodes: s.list(
     s.object({ name: s.text(), rates: s.nullable(rates) }),
-    'By the node that the clients asked. A member that did not answer has no rates.'
+    'By the node that the clients contacted. A member that did not respond has no rates.'
   ),
   windowSeconds: s.whole('The time that the lists cover.'),
   hotKeys: s.list(
@@ -54,7 +54,7 @@ export const activityRoutes = [
     id: 'activity',
     endpoint: 'GET /v1/activity',
     need: 'read',
-    summary: 'What clients ask of the whole cluster: rates, latencies, and the hottest and slowest keys and partitions',
+    summary: 'Client traffic across the cluster: rates, latencies, and the hottest and slowest keys and partitions',
     answers: { 200: activitySchema },
     handle(exchange) {
       // `exchange.api` leaves out the keys that this client may not read.

@@ -18,7 +18,7 @@ import { timeMsOf } from './tokens.js'
 /** 30 days. */
 const TTL_MS_MAX = 30 * 86_400_000
 
-const invite = { key: s.text('Its public key.'), expiresAt: s.whole('In ms since 1970.') }
+const invite = { key: s.text('Its public key.'), expiresAt: s.whole('Unix time in ms.') }
 
 export const inviteRoutes = [
   route({
@@ -83,7 +83,7 @@ export const inviteRoutes = [
   changeRoute({
     id: 'revokeNode',
     endpoint: 'POST /v1/cluster/revoke',
-    summary: 'Shut a node out for good',
+    summary: 'Shut a node out permanently',
     fields: {
       member: s.requiredText('the name or the peer id of the node', "The member's name, or a peer id.", 'node2'),
       force: s.optional(s.flag('Even if partitions lose their quorum.', false), false),
@@ -119,7 +119,7 @@ function createInvite(exchange: Exchange, ttlMs: number, timeoutMs: number): voi
         exchange.fail(
           failure ?? {
             code: 'change_unknown',
-            reason: 'this node has not learned of the invite in time; ask for another'
+            reason: 'this node has not learned of the invite in time; request another'
           }
         )
       else exchange.succeed(toJson({ invite, key, expiresAt: expiresAtMs }), readJsonHeaders, [], 201)

@@ -20,7 +20,7 @@ const kind = s.oneOfWords(...FAULT_KINDS)
 
 const labSchema = s.namedObject('Lab', {
   available: v.literal(true),
-  node: s.text('The node that answers.'),
+  node: s.text('The node that responds.'),
   nowMs: s.whole('Like all times here, since "gokeydb local" started.'),
   ownFaultSeconds: s.number('How long a kill or a freeze of this node lasts by default.'),
   nodes: s.list(
@@ -51,7 +51,7 @@ const labSchema = s.namedObject('Lab', {
       unknown: s.whole(),
       reads: s.whole('Of a write that was acknowledged just before.'),
       foundAgain: s.whole('Acknowledged writes that were found some seconds later.'),
-      stayedAbsent: s.whole('Refused writes that were not.'),
+      stayedAbsent: s.whole('Rejected writes that were verified to be absent.'),
       unverified: s.whole('Writes that could not be read again in time.'),
       violations: s.object({ lost: s.whole(), stale: s.whole(), phantom: s.whole() }),
       examples: s.list(s.text(), 'The first violations.')
@@ -60,7 +60,7 @@ const labSchema = s.namedObject('Lab', {
   scenarioProblem: s.nullable(s.text('Why there is no scenario.'))
 })
 
-const refused = errorAnswer('The request is refused, or "gokeydb local" has not started this node.')
+const refused = errorAnswer('The request is rejected, or "gokeydb local" has not started this node.')
 const labAnswers = { 200: jsonAnswer('The lab afterwards.', labSchema), 409: refused }
 
 const withoutFields = (id: string, endpoint: Endpoint, summary: string, call: LabCall): Route =>
@@ -101,14 +101,14 @@ export const labRoutes = [
   changeRoute({
     id: 'causeFault',
     endpoint: 'POST /v1/lab/faults',
-    summary: 'Kill, freeze or cut off a node',
+    summary: 'Kill, freeze or isolate a node',
     fields: {
       kind: s.described(kind, 'SIGKILL, SIGSTOP, or the loss of all traffic with other nodes.', 'cut'),
       node: s.requiredText('the name of a node', "The node's name.", 'node1'),
       seconds: s.optional(
         s.seconds(
           FAULT_MS_MAX,
-          'How long the fault lasts. By default until it is repaired, but 5 s if it kills or freezes the node that is asked.',
+          'How long the fault lasts. By default until it is repaired, but 5 s if it kills or freezes the node that receives the request.',
           10
         )
       )
@@ -132,7 +132,7 @@ export const labRoutes = [
   withoutFields(
     'startCheck',
     'POST /v1/lab/check',
-    'Start the workload that checks the promises; it stops when the lab has had no request for 30 s',
+    'Start the workload that checks the guarantees; it stops when the lab has had no request for 30 s',
     { do: 'start-check' }
   ),
   withoutFields('stopCheck', 'DELETE /v1/lab/check', 'Stop that workload, and delete its keys', { do: 'stop-check' }),

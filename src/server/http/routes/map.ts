@@ -63,10 +63,10 @@ const mapChangesSchema = s.namedObject(
     ),
     map: s.nullable(clusterMapSchema)
   },
-  'If the node no longer has the changes, it sends the whole map instead.'
+  'If the node no longer has the changes, it sends the full map instead.'
 )
 
-const epoch = s.wholeBetween(0, Number.MAX_SAFE_INTEGER, 'the epoch of a cluster map, a whole number')
+const epoch = s.wholeBetween(0, Number.MAX_SAFE_INTEGER, 'the epoch of a cluster map, an integer')
 
 export const mapRoutes = [
   route({

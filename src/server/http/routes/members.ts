@@ -33,16 +33,16 @@ const memberSchema = s.namedObject(
     zone: s.optional(s.text('Absent if it has none.')),
     revoked: s.flag(),
     replicas: s.nullable(s.whole()),
-    hasNoCopies: s.optional(s.flag('Only for a member without copies.')),
+    hasNoCopies: s.optional(s.flag('Only for a member without replicas.')),
     answer: s.optional(s.oneOfWords('given', 'silent', 'not_asked')),
     version: s.optional(s.nullable(s.text())),
     ready: s.optional(s.nullable(s.flag())),
-    isNew: s.optional(s.flag('It is not ready only because it is new, and copies are still missing.')),
+    isNew: s.optional(s.flag('It is not ready only because it is new, and replicas are still missing.')),
     copying,
     faults: s.optional(
       s.object(
         { damaged: s.list(s.whole()), lost: s.list(s.whole()), differing: s.list(s.whole()) },
-        'The ids of the partitions whose copies there are not whole. Absent if all are.'
+        'The ids of the partitions whose replicas there are not intact. Absent if all are.'
       )
     ),
     scrub: s.optional(s.object(scrubFields)),
@@ -61,7 +61,7 @@ const lostNames = v.message(
     v.transform((names) => [...new Set(names.split(',').map((name) => name.trim()))].filter((name) => name !== '')),
     v.check((names) => names.length > 0)
   ),
-  'must name the members that are lost for good, separated by commas'
+  'must name the members that are permanently lost, separated by commas'
 )
 
 const memberChange = (change: 'leave' | 'stay', summary: string): Route =>
@@ -83,7 +83,7 @@ export const memberRoutes: Route[] = [
     endpoint: 'GET /v1/members',
     need: 'read',
     summary: 'The members as this node sees them',
-    fields: { verbose: s.optional(s.text('Also ask each member about itself.', '')) },
+    fields: { verbose: s.optional(s.text('Also query each member for its own status.', '')) },
     answers: { 200: s.object({ members: s.list(memberSchema) }) },
     serve(exchange) {
       const { api } = exchange
@@ -96,13 +96,13 @@ export const memberRoutes: Route[] = [
       )
     }
   },
-  memberChange('leave', 'Let a member hand over its copies and leave'),
+  memberChange('leave', 'Let a member transfer its replicas and leave'),
   memberChange('stay', 'Cancel the leaving of a member'),
   // Partitions without a quorum continue with the replicas that are left.
   changeRoute({
     id: 'recover',
     endpoint: 'POST /v1/cluster/recover',
-    summary: 'Declare members lost for good, or let partitions continue that damage has stopped',
+    summary: 'Declare members permanently lost, or let partitions continue that damage has stopped',
     fields: {
       lost: s.optional(
         s.described(lostNames, 'Their names, separated by commas. Absent if all members run.', 'node2,node3')

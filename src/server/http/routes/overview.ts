@@ -40,7 +40,7 @@ const healthSchema = s.namedObject('Health', {
 
 /** `src/overview/overview.ts` explains each field. */
 const overviewSchema = s.namedObject('Overview', {
-  node: s.text('The node that answers.'),
+  node: s.text('The node that responds.'),
   version: s.text(),
   clusterName: s.text(),
   epoch: s.whole(),
@@ -58,13 +58,13 @@ const overviewSchema = s.namedObject('Overview', {
       revoked: s.flag(),
       relayed: relayedSchema,
       zone: s.optional(s.text()),
-      copying: s.optional(s.object({ done: s.whole(), total: s.whole() }, 'In partitions, while it gets copies.')),
-      scrub: s.optional(s.object(scrubFields, 'If it has answered. The age is in whole minutes.')),
+      copying: s.optional(s.object({ done: s.whole(), total: s.whole() }, 'In partitions, while it gets replicas.')),
+      scrub: s.optional(s.object(scrubFields, 'If it has responded. The age is in whole minutes.')),
       replicas: s.whole(),
       masters: s.whole()
     })
   ),
-  withoutCopies: s.optional(s.list(s.text(), 'The names of the members without copies, if there are any.')),
+  withoutCopies: s.optional(s.list(s.text(), 'The names of the members without replicas, if there are any.')),
   partitions: s.list(
     s.object({
       partition: s.whole(),
@@ -86,8 +86,8 @@ export const overviewRoutes = [
     id: 'health',
     endpoint: 'GET /v1/health',
     need: 'read',
-    summary: 'Whether all is well with the cluster',
-    answers: { 200: jsonAnswer('The judgement, also if it is bad.', healthSchema) },
+    summary: 'Whether the cluster is healthy',
+    answers: { 200: jsonAnswer('The health report, even if the cluster is unhealthy.', healthSchema) },
     handle(exchange) {
       answerOnce(exchange, ({ overview }) => toJson(overview.health))
     }

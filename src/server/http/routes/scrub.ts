@@ -9,7 +9,7 @@ const finding = s.object({
   reason: s.text(),
   partition: s.optional(s.whole("Absent for a record of the node's own, such as a vote.")),
   bucket: s.optional(s.whole()),
-  db: s.optional(s.whole('Without `key` for a piece of a collection, which does not know its key.')),
+  db: s.optional(s.whole('Without `key` for a chunk of a collection, which does not know its key.')),
   key: s.optional(s.text("Present if a client's key is concerned.")),
   keyEncoding: s.optional(s.text('`base64` if the key is not UTF-8.'))
 })
@@ -20,14 +20,14 @@ const progress = s.object(
     leftBytes: s.whole('An estimate of what it still has to read.'),
     readBytes: s.whole('Since its process started.'),
     leftCount: s.whole('The buckets that it still has to read. The run is over here at 0.'),
-    waitingCount: s.whole('Those of them that wait for a new copy.'),
-    uncomparedCount: s.whole('Buckets that were read, but with too few other copies to compare them.'),
+    waitingCount: s.whole('Those of them that wait for a new replica.'),
+    uncomparedCount: s.whole('Buckets that were read, but with too few other replicas to compare them.'),
     damagedCount: s.whole('Buckets that still have damage.'),
-    differingCount: s.whole('Buckets that still differ from other copies.'),
+    differingCount: s.whole('Buckets that still differ from other replicas.'),
     findings: s.list(finding),
     omittedCount: s.whole('Findings that did not fit into the list.')
   },
-  'Present if the answer was given.'
+  'Present if the member responded.'
 )
 
 const scrubSchema = s.namedObject('Scrub', {
@@ -38,8 +38,8 @@ const scrubSchema = s.namedObject('Scrub', {
 })
 
 const runNumber = s.described(
-  s.wholeBetween(0, Number.MAX_SAFE_INTEGER, 'the "run" of an earlier answer'),
-  'From an earlier answer. Without it, a run begins.'
+  s.wholeBetween(0, Number.MAX_SAFE_INTEGER, 'the "run" of an earlier response'),
+  'From an earlier response. Without it, a run begins.'
 )
 
 export const scrubRoutes = [

@@ -19,7 +19,7 @@ const settingRequestSchema = s.namedObject('SettingRequest', {
 const settingsSchema = s.namedObject('Settings', {
   node: s.text(),
   epoch: s.whole(),
-  confirmed: s.flag('Whether the coordinator has answered.'),
+  confirmed: s.flag('Whether the coordinator has responded.'),
   changing: s.flag(),
   settings: s.list(
     s.object({ setting, value: s.text(), origin: s.nullable(settingRequestSchema), file: s.nullable(s.text()) })

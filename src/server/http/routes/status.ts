@@ -28,11 +28,11 @@ export const zones = s.optional(
 export const copying = s.optional(
   s.object(
     {
-      done: s.whole('Partitions of which it has a complete copy that is to stay.'),
+      done: s.whole('Partitions of which it has a complete replica that is to stay.'),
       total: s.whole('Partitions of which it will probably have one.'),
       idleMs: s.whole('For how long there has been no progress.')
     },
-    'Absent unless the node is new, is leaving, or lacks copies that belong on it.'
+    'Absent unless the node is new, is leaving, or lacks replicas that belong on it.'
   )
 )
 
@@ -43,7 +43,7 @@ export const scrubFields = {
   repaired: s.whole(),
   lostValues: s.whole('Keys of which no node has a good copy now.'),
   hasOwnDamage: s.flag('Whether a record outside the buckets is damaged, and could not be written again.'),
-  differingBuckets: s.whole('Buckets in which this copy differs from another one.')
+  differingBuckets: s.whole('Buckets in which this replica differs from another one.')
 }
 
 /** `src/ports/node-api.ts` explains each field. */
@@ -81,7 +81,7 @@ const statusSchema = s.namedObject('Status', {
     advice: s.nullable(s.text())
   }),
   time: s.object({
-    estimateMs: s.number('In ms since 1970.'),
+    estimateMs: s.number('Unix time in ms.'),
     source: s.oneOfWords('median', 'own', 'guess'),
     clocks: s.whole(),
     ownClockAheadMs: s.number(),
@@ -112,9 +112,9 @@ const statusSchema = s.namedObject('Status', {
   tls: s.nullable(
     s.object(
       {
-        expiresAtMs: s.whole('In ms since 1970.'),
+        expiresAtMs: s.whole('Unix time in ms.'),
         fingerprint: s.text('SHA-256.'),
-        clientCertificates: s.flag('Whether clients are asked for certificates.'),
+        clientCertificates: s.flag('Whether client certificates are requested.'),
         warning: s.nullable(s.text('Set if the certificate is not valid now, or ends soon.')),
         reloadProblem: s.nullable(s.text('Why changed files are not used.'))
       },

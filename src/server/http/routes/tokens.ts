@@ -31,7 +31,7 @@ const rights = {
 const listedToken = {
   name: s.text(),
   ...rights,
-  createdAt: s.whole('In ms since 1970.'),
+  createdAt: s.whole('Unix time in ms.'),
   expiresAt: s.nullable(s.whole()),
   expired: s.flag()
 }
@@ -61,7 +61,7 @@ export const tokenRoutes = [
     id: 'rights',
     endpoint: 'GET /v1/rights',
     need: 'read',
-    summary: 'What the asking client may do',
+    summary: 'The permissions of the calling client',
     answers: { 200: s.object({ name: s.text('Of its token, or else in brackets, such as `(local)`.'), ...rights }) },
     handle(exchange) {
       const { principal } = exchange
@@ -110,7 +110,7 @@ export const tokenRoutes = [
         s.object({ name: s.text(), revoked: s.flag() })
       ),
       404: errorAnswer('There is no such token.'),
-      504: errorAnswer('It may not hold everywhere yet. Ask again.')
+      504: errorAnswer('It may not hold everywhere yet. Try again.')
     },
     handle(exchange, { name, timeout: timeoutMs }) {
       exchange.act = `revoke the token ${quote(name)}`

@@ -47,7 +47,7 @@ export const blocksRoutes: Route[] = [
       need: 'write',
       summary: 'Write blocks of sorted keys, each at most once',
       description:
-        'Each block succeeds or fails alone. They are applied in no particular order. An empty body only asks for the time.',
+        'Each block succeeds or fails alone. They are applied in no particular order. An empty body only queries the time.',
       fields: {
         timeout,
         session: s.described(
@@ -60,7 +60,7 @@ export const blocksRoutes: Route[] = [
         200: jsonAnswer(
           'A result for each block, in their order.',
           s.object({
-            timeMs: s.whole('The time of the cluster in ms since 1970, from which to count deadlines.'),
+            timeMs: s.whole('The time of the cluster as Unix time in ms, from which to count deadlines.'),
             blocks: s.list(resultSchema)
           })
         )

@@ -56,7 +56,7 @@ export const commandsRoutes: Route[] = [
       need: 'read',
       summary: 'Run Redis commands, such as those on collections',
       description:
-        'They run like a `MULTI`, on keys of one `{tag}` or of one database above 0. No command blocks, and scripts are refused.',
+        'They run like a `MULTI`, on keys of one `{tag}` or of one database above 0. No command blocks, and scripts are rejected.',
       fields: { timeout },
       answers: {
         200: jsonAnswer('All have run.', repliesSchema),

@@ -11,7 +11,7 @@ import { refuseConditions } from './conditions.js'
 import { serveKey, unlessOneKey } from './key-routes.js'
 import { consistency, deletedSchema } from './schemas.js'
 
-const EXPECTED_DATABASE = `a whole number from 0 to ${DATABASE_MAX}`
+const EXPECTED_DATABASE = `an integer from 0 to ${DATABASE_MAX}`
 
 const clearFields = {
   prefix: s.optional(

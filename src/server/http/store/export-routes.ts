@@ -73,7 +73,7 @@ export const exportRoutes = [
           buckets: s.object({ first: s.whole(), last: s.whole() }),
           index: s.whole('The last log entry that the export contains.'),
           revision: s.whole(),
-          timeMs: s.whole('The time of the partition, in ms since 1970.'),
+          timeMs: s.whole('The time of the partition, as Unix time in ms.'),
           aheadMs: s.whole('By how much that is ahead of the clocks, after they were set back.'),
           keys: s.whole('Keys that have ended are counted until they are removed.'),
           databases: s.list(s.whole(), 'The databases that have keys in these buckets.')

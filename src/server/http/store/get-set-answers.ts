@@ -10,7 +10,7 @@ const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
 /** Sends the node's response to a set. */
 export function answerSet(reply: Reply, key: Buffer, answer: KvAnswer): void {
   if (answer.kind === 'failed') return reply.fail(answer.detail)
-  assert(answer.kind === 'set', `the node answered a set with "${answer.kind}"`)
+  assert(answer.kind === 'set', `the node responded to a set with "${answer.kind}"`)
   reply.succeedJson(`{"key":${quotedKey(key)},"revision":${answer.revision}}`)
 }
 
@@ -26,7 +26,7 @@ function quotedKey(key: Buffer): string {
 /** Sends the node's response to a delete. Deleting a key that does not exist succeeds with `"deleted":false`. */
 export function answerDelete(reply: Reply, answer: KvAnswer): void {
   if (answer.kind === 'failed') return reply.fail(answer.detail)
-  assert(answer.kind === 'delete', `the node answered a delete with "${answer.kind}"`)
+  assert(answer.kind === 'delete', `the node responded to a delete with "${answer.kind}"`)
   reply.succeedJson(`{"deleted":${answer.deleted},"revision":${answer.revision}}`)
 }
 
@@ -64,7 +64,7 @@ export function answerGet(reply: Reply, form: ReadForm, answer: KvAnswer): void 
   if (answer.kind === 'failed') return reply.fail(answer.detail)
   if (answer.kind === 'missing')
     return reply.fail({ code: 'key_missing' }, form.local ? { more: ['X-Max-Age-Ms', answer.ageMsMax] } : {})
-  assert(answer.kind === 'value', `the node answered a get with "${answer.kind}"`)
+  assert(answer.kind === 'value', `the node responded to a get with "${answer.kind}"`)
   const more = valueHeaders(form, answer)
   if (form.json) reply.succeed(jsonValue(form.key, answer), readJsonHeaders, more)
   else reply.succeed(answer.value, isUtf8(answer.value) ? asText : asBytes, more)

@@ -42,7 +42,9 @@ export const dataRoutes: Route[] = [
     need: 'write',
     summary: 'Set a key of database 0',
     fields: {
-      ttl: s.optional(s.described(ttl, 'Seconds until the key ends, or `keep`. Here or in the body, not in both.', 60)),
+      ttl: s.optional(
+        s.described(ttl, 'Seconds until the key expires, or `keep`. Here or in the body, not in both.', 60)
+      ),
       timeout
     },
     headers: writeHeaders,

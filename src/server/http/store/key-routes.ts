@@ -76,7 +76,9 @@ const putRoute = (id: string, endpoint: Endpoint, key: s.Schema): Route => ({
   fields: {
     key,
     db,
-    ttl: s.optional(s.described(ttl, 'Seconds until the key ends, or `keep`. Without it, the key does not end.', 60)),
+    ttl: s.optional(
+      s.described(ttl, 'Seconds until the key expires, or `keep`. Without it, the key does not expire.', 60)
+    ),
     timeout
   },
   headers: writeHeaders,
@@ -110,8 +112,8 @@ export const keyRoutes: Route[] = [
       )
     },
     headers: {
-      'If-None-Match': s.optional(s.text('Answer 304 if the key is at this revision. `*`: at any.', '"1"')),
-      'If-Match': s.optional(s.text('Answer 412 if the key is at another revision.', '"1"')),
+      'If-None-Match': s.optional(s.text('Respond with 304 if the key is at this revision. `*`: at any.', '"1"')),
+      'If-Match': s.optional(s.text('Respond with 412 if the key is at another revision.', '"1"')),
       ...timingHeader
     },
     answers: {

@@ -46,7 +46,7 @@ function asRead(key: Uint8Array, answer: TransactionAnswer): KvAnswer {
   const result = answer.results?.[0]
   if (result?.kind === 'collection')
     return { kind: 'failed', detail: { code: 'wrong_type', key: readableKey(key), type: result.type } }
-  assert(result?.kind === 'value' || result?.kind === 'missing', `the node answered a get with "${result?.kind}"`)
+  assert(result?.kind === 'value' || result?.kind === 'missing', `the node responded to a get with "${result?.kind}"`)
   return { ...result, ageMsMax: answer.ageMsMax }
 }
 

@@ -28,10 +28,10 @@ const LIMIT_DEFAULT = 1000
 const streamNeedsChunks = badRequest(
   'Accept',
   `${NDJSON} needs HTTP/1.1, because over HTTP/1.0 a broken scan would look complete; ` +
-    'ask for pages instead, or give nginx "proxy_http_version 1.1;"'
+    'request pages instead, or give nginx "proxy_http_version 1.1;"'
 )
 
-const EXPECTED_LIMIT = `a whole number from 1 to ${SCAN_LIMIT_MAX}`
+const EXPECTED_LIMIT = `an integer from 1 to ${SCAN_LIMIT_MAX}`
 
 /**
  * `key` is only in the route's description: as a field, it would make generated clients check each page for being a
@@ -64,7 +64,7 @@ const scanFields = {
 
 const pageSchema = s.namedObject('Page', {
   keys: s.list(entrySchema),
-  cursor: s.optional(s.text('Asks for the next page. Absent on the last one.'))
+  cursor: s.optional(s.text('Requests the next page. Absent on the last one.'))
 })
 
 const scanLineSchema = s.named(
@@ -74,7 +74,7 @@ const scanLineSchema = s.named(
     s.object({ cursor: s.text() }, 'The last line, if `limit` was reached before the end.'),
     s.object(
       { error: s.errorDetailSchema, cursor: s.optional(s.text()) },
-      'The last line of a scan that failed. The connection is then closed in mid-answer.'
+      'The last line of a scan that failed. The connection is then closed mid-response.'
     )
   )
 )
@@ -87,7 +87,7 @@ export const scanRoutes = [
       need: 'read',
       summary: 'List keys',
       description:
-        'A key that exists throughout a scan comes exactly once. With `?key=`, this is `GET /v1/kv/{key}` instead, with its parameters and answers.',
+        'A key that exists throughout a scan comes exactly once. With `?key=`, this is `GET /v1/kv/{key}` instead, with its parameters and responses.',
       fields: scanFields,
       answers: {
         200: {

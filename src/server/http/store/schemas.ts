@@ -7,7 +7,7 @@ export const base64 = (field: string): s.Schema =>
   s.optional(
     s.described(
       s.oneOfWords('base64'),
-      `Says that \`${field}\` is in base64. Answers use it for bytes that are not UTF-8.`
+      `Says that \`${field}\` is in base64. Responses use it for bytes that are not UTF-8.`
     )
   )
 export const keyInJson = { key: s.text('1 to 1024 bytes.'), keyEncoding: base64('key') }
@@ -18,20 +18,20 @@ export const collectionType = s.described(
   'Only for a collection, which has no `value`. `POST /v1/commands` reads its elements.'
 )
 export const revision = s.whole("The counter of the key's partition at the change. It only grows.")
-export const expiresAt = s.optional(s.whole('When the key ends, in ms since 1970.'))
+export const expiresAt = s.optional(s.whole('When the key expires, as Unix time in ms.'))
 export const answerLost = s.described(
   v.literal(true),
-  'The write was applied, once. Its results were not kept: it was repeated, or the node had no capacity for them.'
+  'The write was applied, once. Its results were not kept: it was retried, or the node had no capacity for them.'
 )
-export const ttlSeconds = s.seconds(TIME_MS_MAX, 'The key ends after this many seconds.')
-export const ttl = s.anyOf(ttlSeconds, s.described(s.oneOfWords('keep'), 'The key ends when it was going to.'))
+export const ttlSeconds = s.seconds(TIME_MS_MAX, 'The key expires after this many seconds.')
+export const ttl = s.anyOf(ttlSeconds, s.described(s.oneOfWords('keep'), 'The key keeps its current expiry.'))
 
 export const keyInQuery = s.text('1 to 1024 bytes, percent-encoded.', 'greeting')
 export const db = s.optional(s.described(s.database, 'The database. The default is 0.', 7), 0)
 export const consistency = s.optional(
   s.described(
     s.oneOfWords('linearizable', 'local'),
-    '`local` answers at once from the nearest replica, and may be stale.',
+    '`local` is served at once from the nearest replica, and may be stale.',
     'local'
   ),
   'linearizable'
@@ -39,14 +39,14 @@ export const consistency = s.optional(
 
 export const timingHeader = {
   'X-Timing': s.optional(
-    s.text('Asks for the header `Server-Timing`: route, master, term, acknowledgements, and the ms of each hop.', '1')
+    s.text('Requests the header `Server-Timing`: route, master, term, acknowledgements, and the ms of each hop.', '1')
   )
 }
 export const idempotencyHeader = {
   'Idempotency-Key': s.optional(
     s.described(
       v.pipe(v.string(), v.nonEmpty(), v.maxLength(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)),
-      'For ten minutes, the same request with the same key changes nothing and gets the first answer, through any node.',
+      'For ten minutes, the same request with the same key changes nothing and gets the first response, through any node.',
       'order-4711'
     )
   )
@@ -85,11 +85,11 @@ const conflictSchema = s.namedObject('Conflict', {
 
 export const writtenHeaders = {
   ETag: s.text('The revision, in quotes.'),
-  'X-Expires-At': s.whole('When the key ends, in ms since 1970. Absent if it does not.')
+  'X-Expires-At': s.whole('When the key expires, as Unix time in ms. Absent if it does not.')
 }
 export const readHeaders = {
   ...writtenHeaders,
-  'X-Max-Age-Ms': s.whole('With `consistency=local`: how old the answer may be.')
+  'X-Max-Age-Ms': s.whole('With `consistency=local`: how old the response may be.')
 }
 
 export const conflict = jsonAnswer('A condition does not hold. Nothing was changed.', conflictSchema)

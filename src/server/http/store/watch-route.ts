@@ -49,7 +49,7 @@ const watchFields = {
   ),
   previous: s.optional(s.flag('Whether changes have the value before them.', true)),
   latest: s.optional(
-    s.flag('A reader that falls behind gets only the newest change of each key, instead of being cut off.', true)
+    s.flag('A reader that falls behind gets only the newest change of each key, instead of being disconnected.', true)
   ),
   key: s.optional(s.described(targets(s.bytes()), 'Keys to watch.', ['greeting', 'farewell'])),
   prefix: s.optional(

@@ -140,13 +140,13 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     changesConnection: true
   },
   { ...local('AUTH [username] password', -2, 'Presents a token', 'nothing', auth), changesConnection: true },
-  local('PING [message]', -1, 'Answers PONG, or the message', anyToken, (args, { session }) => {
+  local('PING [message]', -1, 'Returns PONG, or the message', anyToken, (args, { session }) => {
     if (args.length > 1) throw new CommandError(wrongArity('ping'))
     if (session.isInSubscribedMode) return ['pong', copies(args)[0] ?? '']
     return args.length === 0 ? PONG : required(copies(args)[0])
   }),
   // As for PING, the argument is copied, so that the queued reply does not retain the input buffer.
-  local('ECHO message', 2, 'Answers the message', anyToken, (args) => required(copies(args)[0])),
+  local('ECHO message', 2, 'Returns the message', anyToken, (args) => required(copies(args)[0])),
   control('QUIT', -1, 'Closes the connection', 'nothing', (_args, { session }) => {
     session.isEnding = true
     return OK

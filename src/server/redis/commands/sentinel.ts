@@ -17,7 +17,7 @@ const SENTINEL_COUNT_MAX = 16
 /** The name in the examples of Redis and of most clients. */
 const USUAL_NAME = 'mymaster'
 const CHANGES = ['failover', 'monitor', 'remove', 'reset', 'set', 'config', 'flushconfig', 'simulate-failure']
-const NO_MASTER = 'ERR this node cannot reach its cluster, and knows no address of another node; ask another sentinel'
+const NO_MASTER = 'ERR this node cannot reach its cluster, and knows no address of another node; try another sentinel'
 
 interface NamedNode extends Address {
   readonly peer: string
@@ -117,5 +117,5 @@ export const SENTINEL_COMMANDS: readonly Command[] = [
     false,
     sentinel
   ),
-  local('ROLE', 1, 'Answers as a master without replicas: every node takes writes', anyToken, () => ['master', 0, []])
+  local('ROLE', 1, 'Replies as a master without replicas: every node takes writes', anyToken, () => ['master', 0, []])
 ]

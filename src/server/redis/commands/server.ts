@@ -74,14 +74,14 @@ export const SERVER_COMMANDS: readonly Command[] = [
   local(
     'CONFIG GET pattern [pattern ...]|SET notify-keyspace-events flags',
     -2,
-    'Returns the settings that tools ask for, or chooses the keyspace notifications of this node',
+    'Returns the settings that tools request, or chooses the keyspace notifications of this node',
     anyToken,
     subcommands('config', {
       get: [1, 64, (patterns, { server }) => configGet(patterns, server)],
       set: [2, 64, configSet]
     })
   ),
-  local('TIME', 1, "Returns the cluster's time, by which keys end", anyToken, (_args, { server }) => {
+  local('TIME', 1, "Returns the cluster's time, by which keys expire", anyToken, (_args, { server }) => {
     const ms = server.node.timeMs()
     return [String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]
   }),
@@ -98,7 +98,7 @@ export const SERVER_COMMANDS: readonly Command[] = [
   local(
     'LATENCY LATEST',
     -2,
-    'Answers as Redis does with its latency monitor off',
+    'Replies as Redis does with its latency monitor off',
     anyToken,
     subcommands('latency', { latest: [0, 0, () => []] })
   ),

@@ -80,7 +80,7 @@ export const TRANSACTION_COMMANDS: readonly Command[] = [
     name: 'exec',
     arity: 1,
     syntax: '',
-    summary: 'Carries out the queued commands as one transaction',
+    summary: 'Executes the queued commands as one transaction',
     kind: 'exec',
     need: anyToken
   },

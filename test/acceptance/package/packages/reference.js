@@ -10,7 +10,7 @@ const HEAD = `# The library
 <!-- "npm run suite -- api" writes this page from the docstrings. -->
 
 All that the package exports. [Errors](errors.md) says what to do about each error code. Durations are in ms, and times
-in ms since 1970.`
+are Unix time in ms.`
 
 const entries = Object.entries(JSON.parse(readFileSync('package.json', 'utf8')).exports)
   .filter(([, { types }]) => types !== undefined)

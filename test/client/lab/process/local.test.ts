@@ -63,7 +63,7 @@ suite('the lab of a real "gokeydb local"', ({ test }) => {
 
     await lab(second, 'POST /faults?kind=cut&node=node1')
     await eventually(
-      'the node that is cut off refuses writes',
+      'the isolated node rejects writes',
       async () => (await setKey(first, 'cut', 'x', '?timeout=200')).status === 503
     )
     await goesOn()

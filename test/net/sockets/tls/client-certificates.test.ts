@@ -72,8 +72,8 @@ for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const)
           ['through another authority', { ...indirect, cert: indirect.cert + middle.cert }, 'web'],
           ['none', {}, undefined],
           ['self-signed', client({ issuer: undefined }), undefined],
-          ['of a stranger', client({ issuer: OTHER_CA }), undefined],
-          ["of a stranger with the authority's name", client({ issuer: authority('ca') }), undefined],
+          ['of an unknown issuer', client({ issuer: OTHER_CA }), undefined],
+          ["of an unknown issuer with the authority's name", client({ issuer: authority('ca') }), undefined],
           ['expired', client({ fromMs: Date.now() - 2 * DAY_MS, toMs: Date.now() - DAY_MS }), undefined],
           ['for servers only', client({ use: 'server' }), undefined]
         ]
@@ -197,7 +197,7 @@ suite('the certified name', ({ test }) => {
       for (const [options, reason] of [
         [expired, /CERT_HAS_EXPIRED/],
         [client({ issuer: OTHER_CA }), /not accepted \(UNABLE_TO/],
-        [{}, /asks every client for a token/]
+        [{}, /requires a token from every client/]
       ] as const) {
         expect.match(JSON.stringify(gate.identify(callerOf((await visit(fixture, options)).accepted), {})), reason)
       }

@@ -98,7 +98,7 @@ suite('a port with TLS', ({ test }) => {
         secure()
           .pause()
           .write(get(first) + get('/get?key=a').repeat(20_000))
-        await until('the node is asked', () => node.calls.length > 100)
+        await until('the node receives the request', () => node.calls.length > 100)
         await http.stop(3_600_000) // ends only when the connection is closed
         expect.ok(node.calls.length < 10_000, `${node.calls.length} calls`)
       }))
@@ -136,7 +136,7 @@ suite('a port with TLS', ({ test }) => {
       await Promise.all(stalled.map((socket) => once(socket, 'data')))
       node.mode = { kind: 'never' }
       const client = new RawClient(secure()).send(post('/set', 'key=a&value=1'))
-      await until('the node is asked', () => node.unanswered.length === 1)
+      await until('the node receives the request', () => node.unanswered.length === 1)
       const ends = [http.stop(3_600_000), client.closed, ...stalled.map(readAll)]
       node.unanswered[0]?.()
       expect.is((await client.answer()).status, 200)

@@ -32,7 +32,7 @@ function send(from: Endpoint, to: Endpoint, texts: Iterable<string | Buffer>, er
   from.transport.sendSnapshot(to.peer, frames(), (reason) => {
     sent.outcomes.push(reason ?? OK)
   })
-  expect.equal(sent.outcomes, [], 'the answer never comes during the call')
+  expect.equal(sent.outcomes, [], 'the result never comes during the call')
   return sent
 }
 
@@ -99,7 +99,7 @@ export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting
     await next(b, stream)
     b.transport.snapshotClose(stream, 'the disk is full')
     await world().until('the sender is notified', () => sent.outcomes.length > 0 && sent.isClosed)
-    expect.equal([sent.outcomes, b.of('snapshot-closed')], [['the receiver gave up: the disk is full'], []])
+    expect.equal([sent.outcomes, b.of('snapshot-closed')], [['the receiver aborted: the disk is full'], []])
   })
 
   test('a source that fails ends the snapshot on both sides', async () => {
@@ -158,7 +158,7 @@ export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting
     const [a, b] = await pair()
     const sent = Array.from({ length: 6 }, () => send(a, b, ['x']))
     await opened(b, 4)
-    await world().until('two are refused', () => sent.filter(({ outcomes }) => outcomes.length > 0).length === 2)
+    await world().until('two are rejected', () => sent.filter(({ outcomes }) => outcomes.length > 0).length === 2)
     for (const { stream } of b.of('snapshot-opened')) b.transport.snapshotClose(stream, undefined)
     await world().until('four pass', () => sent.every(({ outcomes }) => outcomes.length === 1))
     expect.is(sent.filter(({ outcomes }) => outcomes[0] === OK).length, 4)

@@ -125,7 +125,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       const source = world.nameOf(b)
       a.transport.resolve(source)
       a.transport.resolve(source)
-      await world.until('both are answered', () => a.inputs.length === 2)
+      await world.until('both have a result', () => a.inputs.length === 2)
       const answer = { kind: 'resolved', source, multiaddrs: [bare(b.address)], error: undefined }
       expect.equal([a.inputs, b.inputs], [[answer, answer], []])
     })
@@ -147,9 +147,9 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
     test('each dial to a connected peer gets a result, and the peer is not notified', async () => {
       const [a, b] = await pair()
       a.transport.dial(b.address)
-      await world.until('a second answer', () => a.of('peer-connected').length === 2)
+      await world.until('a second result', () => a.of('peer-connected').length === 2)
       a.transport.dial(bare(b.address))
-      await world.until('a third answer', () => a.of('peer-connected').length === 3)
+      await world.until('a third result', () => a.of('peer-connected').length === 3)
       a.send(b, 'x')
       await world.until('a frame arrives', () => b.texts().length === 1)
       expect.equal(b.news, ['peer-connected'])
@@ -161,9 +161,9 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       a.transport.dial(b.address)
       a.transport.dial(world.nowhere)
       a.transport.dial(world.nowhere)
-      await world.until('both addresses are answered', () => a.news.length >= 2 && a.isTold(b.peer))
+      await world.until('both addresses have a result', () => a.news.length >= 2 && a.isTold(b.peer))
       a.transport.dial('/no/address' as Multiaddr)
-      await world.until('a later dial is answered', () =>
+      await world.until('a later dial has a result', () =>
         a.of('dial-failed').some(({ target }) => target === '/no/address')
       )
       expect.equal([...a.news].sort(), ['dial-failed', 'dial-failed', 'peer-connected'])
@@ -370,7 +370,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       b.send(a, 'again')
       await world.until('a frame arrives', () => a.texts().length === 1)
       a.send(b, 'and back')
-      await world.until('its answer arrives', () => b.texts().length === 1)
+      await world.until('its response arrives', () => b.texts().length === 1)
     })
 
     test('the last frames of a stopping process arrive, and it reports nothing afterwards', async () => {

@@ -69,4 +69,4 @@ for (const next of ['short', 'none']) {
   await large.clean(0, 0, 'completed')
   await until('cleaning has freed their space', async () => (await storedBytes()) < before - 10 * RESULT.length)
 }
-finish('adds are refused, workers empty their queues, and results take less than 2 MiB beyond the reserve')
+finish('adds are rejected, workers empty their queues, and results take less than 2 MiB beyond the reserve')

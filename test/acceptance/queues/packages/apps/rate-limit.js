@@ -21,5 +21,5 @@ assert.equal(refused.length, 40)
 for (const { headers } of refused) assert.ok(headers['retry-after'] > 500 && headers['retry-after'] <= 600)
 
 for (const status of [429, 200])
-  await until(`a brief limit answers ${status}`, async () => (await servers[0].inject('/brief')).statusCode === status)
+  await until(`a brief limit returns ${status}`, async () => (await servers[0].inject('/brief')).statusCode === status)
 finish('three servers allow 20 of 60 requests together, and a window ends')
