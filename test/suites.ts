@@ -166,6 +166,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'node dist/test/protocols/generator/main.js',
     'generates types and codecs from the .proto files'
   ),
+  traces: row('tool', 1, 'node dist/test/core/replication/trace-runner/main.js', 'regenerates the Raft traces'),
   'record-costs': row('tool', 5, 'node dist/test/costs/record.js', 'records what each kind of operation costs now'),
   api: row('tool', 5, acceptance('package/write-reference'), 'generates the API reference from the docstrings'),
   screenshots: row('tool', 10, acceptance('page/screenshots'), 'takes the pictures of the page again')

@@ -336,6 +336,7 @@ export class Cluster implements SnapshotCluster {
       this.agenda.at(deadlineMs, () => {
         if (node.life !== life || node.group === undefined || node.ticksAtMs !== deadlineMs) return
         node.ticksAtMs = Infinity
+        if (this.hooks.pausesTimer?.(node) === true) return
         liveness.tick(this.nowMs)
         node.group.tick(this.nowMs)
         if (Math.min(node.group.nextDeadlineMs, liveness.nextDeadlineMs) <= this.nowMs)
@@ -357,11 +358,13 @@ export class Cluster implements SnapshotCluster {
         target.liveness?.step(node.member, heartbeat, this.nowMs)
         this.carryOut(target)
       })
+      this.hooks.sentNodeHeartbeat?.(node, to)
     }
     for (const wakeUp of effects?.wakeUps ?? []) node.group?.woken(wakeUp, this.nowMs)
   }
 
   #carryOut(node: Node, group: ReplicationGroup, effects: GroupEffects): void {
+    this.hooks.effects?.(node, effects)
     const { disk } = node
     const { persist } = effects
     const { life } = node
@@ -372,6 +375,7 @@ export class Cluster implements SnapshotCluster {
       this.invariants.stored(persist.entries, (index) => group.termAt(toLogIndex(index)))
       disk.add((content) => {
         content.store(persist)
+        this.hooks.persisted?.(node, persist)
       })
       disk.afterAll(
         whileAlive(() => {

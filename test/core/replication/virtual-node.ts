@@ -1,5 +1,11 @@
 import type { MemberId } from '../../../src/base/index.js'
-import type { GroupTuning, NodeLiveness, ReplicationGroup } from '../../../src/core/replication/index.js'
+import type {
+  GroupEffects,
+  GroupTuning,
+  NodeLiveness,
+  PersistEffect,
+  ReplicationGroup
+} from '../../../src/core/replication/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { MachineState, LogDisk } from './log-disk.js'
 import type { LinkBehaviour } from './message-links.js'
@@ -42,6 +48,13 @@ export interface ClusterHooks {
   appended?(node: Node): void
   led?(node: Node): void
   installing?(node: Node): void
+  /** Called before the effects are executed. */
+  effects?(node: Node, effects: GroupEffects): void
+  /** Called when the write is durable. */
+  persisted?(node: Node, persist: PersistEffect): void
+  sentNodeHeartbeat?(from: Node, to: MemberId): void
+  /** Returns true to keep a due timer from firing. The node's next turn schedules the timer again. */
+  pausesTimer?(node: Node): boolean
 }
 
 export interface PendingWrite {
