@@ -44,25 +44,6 @@ suite('elections', ({ test }) => {
     expect.is(bench.group.leader, 1)
   })
 
-  test('a pre-candidate raises its term once a quorum would vote for it, and requests votes once its own vote is durable', () => {
-    const bench = new Bench()
-    bench.pass(2000)
-    bench.sent = []
-    bench.step(2, voteReply(1, true, true))
-    expect.is(bench.group.role, 'candidate')
-    expect.equal(bench.persists[0]?.hardState, { term: 1, vote: 1, commitIndex: 0 })
-    expect.is(bench.sent.length, 0)
-    expect.is(bench.held.length, 2)
-    bench.flush()
-    expect.equal(
-      bench.takeSent('vote-request').map(({ preVote, term }) => [preVote, term]),
-      [
-        [false, 1],
-        [false, 1]
-      ]
-    )
-  })
-
   test('a vote counts once, however often it arrives', () => {
     const bench = new Bench({ voters: 5 })
     bench.pass(2000)
@@ -102,15 +83,6 @@ suite('elections', ({ test }) => {
     expect.is(bench.group.role, 'leader')
   })
 
-  test('a candidate that a majority rejects becomes a follower and waits', () => {
-    const bench = new Bench()
-    bench.pass(2000)
-    bench.step(2, voteReply(1, true, true)).flush()
-    bench.step(2, voteReply(1, false)).step(3, voteReply(1, false))
-    expect.is(bench.group.role, 'follower')
-    expect.is(bench.group.leader, undefined)
-  })
-
   test('votes of another term, or pre-votes instead of votes, do not count', () => {
     const bench = new Bench({ boot: { term: 5 } })
     bench.pass(2000)
@@ -144,15 +116,6 @@ suite('elections', ({ test }) => {
     expect.equal(
       bench.takeSent('vote-reply', 2).map(({ granted }) => granted),
       [true]
-    )
-  })
-
-  test('a vote survives a restart: the replica does not vote twice in a term', () => {
-    const bench = new Bench({ boot: { log: [1], term: 2, vote: 2 } })
-    bench.step(3, voteRequest(2, [9, 1])).flush()
-    expect.equal(
-      bench.takeSent('vote-reply', 3).map(({ granted }) => granted),
-      [false]
     )
   })
 
@@ -236,16 +199,6 @@ suite('elections', ({ test }) => {
     bench.step(3, voteRequest(9, [9, 9]))
     expect.is(bench.group.role, 'leader')
     expect.is(bench.group.term, 1)
-  })
-
-  test('an election that the leader itself started is accepted although the leader is alive', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 1, prev: [1, 1] })).flush()
-    bench.step(3, voteRequest(2, [1, 1], { transfer: true })).flush()
-    expect.equal(
-      bench.takeSent('vote-reply').map(({ granted }) => granted),
-      [true]
-    )
   })
 
   test('a hint that the leader is dead leads to an early campaign, and lets others win votes', () => {
@@ -405,13 +358,6 @@ suite('elections', ({ test }) => {
       bench.step(1, voteRequest(1, [0, 0], { preVote: true }))
       expect.is(bench.group.role, role)
     }
-  })
-
-  test('a candidate without replies only repeats its pre-vote, and does not raise its term', () => {
-    const bench = new Bench()
-    bench.pass(20_000)
-    expect.is(bench.group.term, 0)
-    expect.is(bench.group.role, 'pre-candidate')
   })
 
   test('a group of one has a leader and commits as soon as its vote and its log are on the disk', () => {

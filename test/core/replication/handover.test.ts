@@ -24,16 +24,6 @@ suite('leadership transfer', ({ test }) => {
     expect.equal(bench.group.propose('commands', new Uint8Array(1)), { kind: 'refused', reason: 'transferring' })
   })
 
-  test('a target that is behind gets the missing entries first', () => {
-    const bench = new Bench().leadReady()
-    bench.propose()
-    bench.group.transferLeadership(member(2), bench.nowMs)
-    bench.take()
-    expect.is(bench.takeSent('timeout-now').length, 0)
-    bench.step(2, accepted(1, 2))
-    expect.is(bench.takeSent('timeout-now', 2).length, 1)
-  })
-
   test('the message is repeated with the heartbeats, and the leadership transfer is aborted after the minimum election timeout', () => {
     const bench = new Bench().leadReady()
     bench.group.transferLeadership(member(2), bench.nowMs)

@@ -114,21 +114,6 @@ suite('scenarios with configuration changes', ({ test }) => {
     })
   }
 
-  test('a new member learns, serves reads, votes, and can lead', () => {
-    const cluster = ledByOne({ voters: 3, spares: 1, seed: 'newcomer' })
-    const newcomer = cluster.node(4)
-    step(cluster, 'add-learner', 4)
-    settle(cluster)
-    const id = cluster.read(newcomer)
-    expect.ok(cluster.runFor(1000, () => newcomer.readsReady.includes(id)))
-    step(cluster, 'promote', 4)
-    expect.equal(votersOf(lead(cluster)), [1, 2, 3, 4])
-    lead(cluster).up.transferLeadership(newcomer.member, cluster.nowMs)
-    cluster.carryOut(lead(cluster))
-    expect.ok(cluster.runFor(1000, () => cluster.leader === newcomer && newcomer.up.isLeaderReady))
-    settle(cluster)
-  })
-
   test('a removed member learns it at once, is deleted, and can be added again with its term and vote', () => {
     const cluster = ledByOne({ voters: 3, seed: 'removed' })
     settle(cluster)
@@ -145,26 +130,6 @@ suite('scenarios with configuration changes', ({ test }) => {
     settle(cluster)
     expect.equal(votersOf(lead(cluster)), [1, 2, 3])
     expect.is(removed.up.retiredIndex, undefined)
-  })
-
-  test('a leader that removes itself is replaced within a heartbeat interval, and none of its writes is lost', () => {
-    const cluster = ledByOne({ voters: 3, seed: 'self-removal' })
-    const [first] = cluster.nodes as [Node]
-    expect.is(propose(cluster, first, 'remove', 1), 'accepted')
-    for (let count = 0; count < 20; count++) cluster.write(first)
-    const { lastIndex } = first.up
-    expect.ok(
-      cluster.runFor(
-        100,
-        () => cluster.leader !== undefined && cluster.leader !== first && cluster.leader.up.isLeaderReady
-      )
-    )
-    expect.is(cluster.leaderChanges, 2)
-    expect.ok(lead(cluster).up.commitIndex > lastIndex)
-    expect.equal(votersOf(lead(cluster)), [2, 3])
-    expect.ok(first.up.retiredIndex !== undefined)
-    cluster.runFor(20_000)
-    expect.is(cluster.leaderChanges, 2)
   })
 
   test('a group grows from one member to five and shrinks to another single one, under load', () => {

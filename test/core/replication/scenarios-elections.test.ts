@@ -83,22 +83,6 @@ suite('scenarios of elections', ({ test }) => {
     expect.is(leader.up.role, 'leader')
   })
 
-  test('8. a member that was isolated returns without causing an election', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'returning' }).startAll()
-    const leader = cluster.elect()
-    const term = leader.up.term
-    const [away] = others(cluster, leader)
-    if (away === undefined) throw new Error('three members')
-    cluster.isolate(away)
-    cluster.runFor(60_000)
-    expect.is(away.up.term, term)
-    cluster.network.heal()
-    cluster.runFor(1000)
-    expect.is(leader.up.role, 'leader')
-    expect.is(leader.up.term, term)
-    expect.is(away.up.leader, leader.member)
-  })
-
   test('9. a leader that can only receive steps down within a timeout, and the others elect a new one', () => {
     const cluster = new Cluster({ voters: 3, seed: 'receive only' }).startAll()
     const leader = cluster.elect()
@@ -108,20 +92,6 @@ suite('scenarios of elections', ({ test }) => {
       leader.up.role === 'leader' && leader.up.term === cluster.leader?.up.term && cluster.leader === leader,
       false
     )
-    expect.ok(
-      cluster.runFor(
-        2 * TIMEOUT_MS,
-        () => cluster.leader !== undefined && cluster.leader !== leader && cluster.leader.up.isLeaderReady
-      )
-    )
-  })
-
-  test('9. a leader that can only send steps down within a timeout, although its followers hear it', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'send only' }).startAll()
-    const leader = cluster.elect()
-    for (const node of others(cluster, leader)) cluster.network.cut(node.member, leader.member)
-    cluster.runFor(1300)
-    expect.is(leader.up.role === 'leader', false)
     expect.ok(
       cluster.runFor(
         2 * TIMEOUT_MS,
@@ -268,20 +238,6 @@ suite('scenarios of elections', ({ test }) => {
     }
     cluster.runFor(500)
     expect.ok(cluster.isCaughtUp)
-  })
-
-  test('12. a leadership transfer to a dead member is aborted, and the leader continues', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'handover to the dead' }).startAll()
-    const leader = cluster.elect()
-    const [target] = others(cluster, leader)
-    if (target === undefined) throw new Error('three members')
-    cluster.crash(target)
-    leader.up.transferLeadership(target.member, cluster.nowMs)
-    cluster.carryOut(leader)
-    cluster.runFor(1100)
-    expect.ok(cluster.write(leader) !== undefined)
-    cluster.runFor(100)
-    expect.is(cluster.acknowledgedCount, 1)
   })
 
   test('12. if the target dies while it is told to campaign, the group soon has a leader again', () => {

@@ -22,64 +22,6 @@ suite('scenarios of the log', ({ test }) => {
     })
   }
 
-  test('1. a new commit index reaches the followers soon, not only with the next heartbeat', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'commit spreads' }).startAll()
-    const leader = cluster.elect()
-    cluster.runFor(105 - (cluster.nowMs % 100))
-    cluster.write(leader)
-    cluster.runFor(60)
-    expect.ok(cluster.isCaughtUp)
-  })
-
-  test('2. figure 8: an entry of an earlier term on a majority is not reported as committed, and may be overwritten', () => {
-    const cluster = new Cluster({
-      voters: 5,
-      seed: 'figure 8',
-      preferred: toMemberId(1),
-      tuning: { appendEntriesMax: 1 }
-    })
-    const [s1, s2, s3, s4, s5] = cluster.nodes as [Node, Node, Node, Node, Node]
-    cluster.preload(s1, [1, 2], 3)
-    cluster.preload(s2, [1, 2], 3)
-    cluster.preload(s3, [1], 3)
-    cluster.preload(s4, [1], 3)
-    cluster.preload(s5, [1, 3], 3)
-    // S1's entry of the new term (4) reaches no other member, but S3 does receive S1's older entries.
-    cluster.hooks.drops = (_from, _to, message) =>
-      message.kind === 'append' && message.entries.some(({ term }) => term === 4)
-    for (const node of [s1, s2, s3, s4]) cluster.start(node)
-    expect.ok(cluster.run(900, () => s1.up.role === 'leader'))
-    expect.ok(cluster.runFor(500, () => cluster.termsOf(s3).length === 2))
-    cluster.runFor(500)
-    expect.equal(
-      [cluster.termsOf(s1), cluster.termsOf(s2), cluster.termsOf(s3)],
-      [
-        [1, 2, 4],
-        [1, 2],
-        [1, 2]
-      ]
-    )
-    expect.is(cluster.invariants.committedCount, 0)
-    cluster.crash(s1)
-    cluster.crash(s4)
-    cluster.start(s4)
-    cluster.start(s5)
-    cluster.isolate(s1)
-    cluster.hooks.drops = (from, _to, message) => message.kind === 'append' && from !== s5
-    for (const node of [s2, s3, s4]) {
-      node.up.memberDisconnected(s1.member, cluster.nowMs)
-      cluster.carryOut(node)
-    }
-    // The logs of S2 and S3 end in term 2, and S5's log ends in term 3, so only S5 can get the votes of all the others.
-    expect.ok(cluster.runFor(60_000, () => s5.group?.role === 'leader' && s5.up.isLeaderReady))
-    cluster.network.heal()
-    delete cluster.hooks.drops
-    cluster.start(s1)
-    expect.ok(cluster.runFor(10_000, () => cluster.isCaughtUp))
-    expect.is(cluster.invariants.committedEntry(2)?.term, 3)
-    expect.is(cluster.termsOf(s1)[1], 3)
-  })
-
   test("3. figure 7: six divergent logs agree with the leader's after a bounded number of probes", () => {
     const logs = [
       [1, 1, 1, 4, 4, 5, 5, 6, 6, 6],

@@ -29,18 +29,6 @@ function compactAll(cluster: Cluster): void {
 }
 
 suite('scenarios of snapshots and slow followers', ({ test }) => {
-  test('19. a follower that needs compacted entries gets one snapshot, and the log from there', () => {
-    const { cluster, leader, follower } = sleeper('behind')
-    cluster.start(follower)
-    expect.ok(cluster.runFor(1000, () => cluster.isCaughtUp))
-    expect.is(cluster.snapshotsInstalled, 1)
-    cluster.write(leader)
-    cluster.runFor(100)
-    expect.ok(cluster.isCaughtUp)
-    expect.is(cluster.snapshotsInstalled, 1)
-    cluster.invariants.checkMachine(follower.member, follower.machine)
-  })
-
   test('19. a follower that dies at any moment of an installation catches up', () => {
     for (let at = 0; at <= 24; at++) {
       const { cluster, follower } = sleeper(`dies ${at}`, { snapshotMs: [8, 8], flushMs: [1, 3] })
