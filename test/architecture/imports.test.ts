@@ -1,10 +1,12 @@
-import { readFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { expect, suite } from '../harness.js'
+import { temporaryDirectory } from '../process/processes.js'
 import { checkImports, formatViolations } from './imports.js'
 import type { Violation } from './imports.js'
 import { readSources } from './sources.js'
-import { specifiersOf } from './specifiers.js'
-import { tokenize } from './tokens.js'
+import { scanSource } from './syntax.js'
 
 /** A small source tree without violations. */
 const CLEAN: Readonly<Record<string, string>> = {
@@ -391,18 +393,9 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
     rule: 'extension'
   },
   { name: 'a new module without a rule', path: 'src/cache/index.ts', source: 'export {}', rule: 'unknown-module' },
-  {
-    name: 'two files that import each other',
-    path: 'src/node/replicas/replica-set.ts',
-    source: "import { r } from './replica.js'",
-    rule: 'circle'
-  },
-  {
-    name: 'a circle of three files, in which only types are imported',
-    path: 'src/node/persistence/boot.ts',
-    source: "import type { D } from '../driver.js'",
-    rule: 'circle'
-  },
+  { name: 'destructured randomness', path: 'src/base/errors.ts', source: 'const { random } = Math', rule: 'purity' },
+  { name: 'the clock before a colon', path: 'src/base/errors.ts', source: 'const t = a ? Date : b', rule: 'purity' },
+  { name: 'the clock as a shorthand', path: 'src/base/errors.ts', source: 'const t = { Date }', rule: 'purity' },
   {
     name: 'uvu without the harness',
     path: 'test/core/kv/state.test.ts',
@@ -465,36 +458,25 @@ suite('the import rules', ({ test }) => {
   })
 })
 
-suite('the tokenizer', ({ test }) => {
-  const words = (source: string): string =>
-    tokenize(source)
-      .map(({ kind, text }) => `${kind[0] ?? ''}:${text}`)
-      .join(' ')
+suite('the linter', ({ test }) => {
+  function lint(planted: Readonly<Record<string, string>>): string {
+    const cwd = temporaryDirectory()
+    const files = { ...CLEAN, ...planted, '.oxlintrc.json': readFileSync('.oxlintrc.json', 'utf8') }
+    for (const [path, source] of Object.entries(files)) {
+      mkdirSync(dirname(join(cwd, path)), { recursive: true })
+      writeFileSync(join(cwd, path), source)
+    }
+    return spawnSync(resolve('node_modules/.bin/oxlint'), ['src/node'], { cwd, encoding: 'utf8' }).stdout
+  }
 
-  test('keeps the line of every token', () => {
-    const tokens = tokenize("a\n/* \n */ 'b'\n`c\n${d}\n` e")
-    expect.equal(
-      tokens.map(({ text, line }) => [text, line]),
-      [
-        ['a', 1],
-        ['b', 3],
-        ['`c\n${', 4],
-        ['d', 5],
-        ['}\n`', 5],
-        ['e', 6]
-      ]
-    )
+  test('finds import cycles, including those of types only', () => {
+    expect.not(lint({}).includes('no-cycle'))
+    expect.match(lint({ 'src/node/replicas/replica-set.ts': "import { r } from './replica.js'" }), 'no-cycle')
+    expect.match(lint({ 'src/node/persistence/boot.ts': "import type { D } from '../driver.js'" }), 'no-cycle')
   })
+})
 
-  test('distinguishes a division from a regular expression', () => {
-    expect.is(words('a = b / c / d'), 'w:a p:= w:b p:/ w:c p:/ w:d')
-    expect.is(words('return /[/"]/g.test(x)'), 'w:return r:/[/"]/g p:. w:test p:( w:x p:)')
-  })
-
-  test('reads escapes in module names', () => {
-    expect.is(tokenize("'\\x6eode:\\u0066\\u{73}'")[0]?.text, 'node:fs')
-  })
-
+suite('the source scanner', ({ test }) => {
   test('finds every way of naming a module', () => {
     const source = `import a from 'm1'
       import type { B } from 'm2'
@@ -510,7 +492,7 @@ suite('the tokenizer', ({ test }) => {
       import j, { type K } from 'm11' with { type: 'json' }
       const l = require("m12"), m = o.import('no'), n = import.meta.url, p = { import: 'no' }
       const q = import(\`m13\`), r = import(\`m\${q}\`)`
-    const found = specifiersOf(tokenize(source))
+    const found = scanSource('a.ts', source, new Set()).specifiers
     expect.equal(
       found.map(({ text }) => text),
       ['m1', 'm2', 'm3', 'm4', 'm5', 'm6', 'm7', 'm8', 'm9', 'm10', 'm11', 'm12', 'm13', undefined]

@@ -1,10 +1,10 @@
-import { findCircles, targetOf } from './circles.js'
+import { posix } from 'node:path'
 import { floorOf, IMPURE_EXCEPTIONS, IMPURE_NAMES, isDoor, moduleOf, RULES, WALL_CLOCK_FILES } from './layers.js'
 import type { ModuleRules } from './layers.js'
-import { specifiersOf } from './specifiers.js'
-import type { Specifier } from './specifiers.js'
-import { tokenize } from './tokens.js'
-import type { Token } from './tokens.js'
+import { scanSource } from './syntax.js'
+import type { NameUse, Specifier } from './syntax.js'
+
+const RESTRICTED_NAMES = new Set([...IMPURE_NAMES, 'Math'])
 
 /** One violated rule. */
 export interface Violation {
@@ -21,7 +21,6 @@ export interface Violation {
     | 'computed'
     | 'harness'
     | 'unknown-module'
-    | 'circle'
   readonly message: string
 }
 
@@ -30,24 +29,13 @@ export interface Violation {
  * (`src/core/kv/index.ts`), values are the sources.
  */
 export function checkImports(files: ReadonlyMap<string, string>): Violation[] {
-  return [...[...files].flatMap(([path, source]) => checkFile(path, source, files)), ...checkCircles(files)]
+  return [...files].flatMap(([path, source]) => checkFile(path, source, files))
 }
 
-function checkCircles(files: ReadonlyMap<string, string>): Violation[] {
-  const imports = new Map(
-    [...files].map(([path, source]) => [
-      path,
-      specifiersOf(tokenize(source)).flatMap(({ text }) =>
-        text?.startsWith('.') === true ? targetOf(path, text, files) : []
-      )
-    ])
-  )
-  return [...findCircles(imports)].map(([path, targets]) => ({
-    path,
-    line: 1,
-    rule: 'circle',
-    message: `is part of a circle of imports, or lies between two: it imports ${targets.join(', ')}`
-  }))
+/** The file that a relative import in `path` refers to. */
+function targetOf(path: string, specifier: string, files: ReadonlyMap<string, string>): string {
+  const target = posix.join(posix.dirname(path), specifier.replace(/\.js$/, '.ts'))
+  return files.has(`${target}x`) ? `${target}x` : target
 }
 
 /** One line for each violation, for a failed test. */
@@ -78,10 +66,10 @@ function checkFile(path: string, source: string, files: ReadonlyMap<string, stri
       'lies in no known module of src/node; put it into one, or add the module to NODE_MODULES in test/architecture/layers.ts'
     )
   }
-  const tokens = tokenize(source)
-  for (const specifier of specifiersOf(tokens)) checkSpecifier(path, specifier, rules, files, report)
-  if (rules?.pure === true) checkPurity(tokens, IMPURE_EXCEPTIONS[path] ?? [], report)
-  else if (path.startsWith('src/') && module !== 'page' && !WALL_CLOCK_FILES.has(path)) checkClock(tokens, report)
+  const { specifiers, uses } = scanSource(path, source, RESTRICTED_NAMES)
+  for (const specifier of specifiers) checkSpecifier(path, specifier, rules, files, report)
+  if (rules?.pure === true) checkPurity(uses, IMPURE_EXCEPTIONS[path] ?? [], report)
+  else if (path.startsWith('src/') && module !== 'page' && !WALL_CLOCK_FILES.has(path)) checkClock(uses, report)
   return violations
 }
 
@@ -147,30 +135,18 @@ function checkPackage(path: string, text: string, line: number, rules: ModuleRul
  * Finds names that give access to the clock, randomness, timers, promises or the process, unless they are properties or
  * keys.
  */
-function checkPurity(tokens: readonly Token[], exceptions: readonly string[], report: Report): void {
-  for (const [index, { kind, text, line }] of tokens.entries()) {
-    if (kind !== 'word') continue
-    const before = tokens[index - 1]?.text
-    const after = tokens[index + 1]?.text
-    if (text === 'Math' && after === '.' && tokens[index + 2]?.text === 'random')
-      report(line, 'purity', 'Math.random: chance comes in as a Prng')
-    if (text === 'Math' && after === '[') report(line, 'purity', 'Math[…]: name the function')
-    if (
-      !IMPURE_NAMES.has(text) ||
-      exceptions.includes(text) ||
-      (before === '.' && tokens[index - 2]?.text !== '.') ||
-      after === ':'
-    )
-      continue
-    report(line, 'purity', `${text}: time and chance come in as data, and nothing here waits`)
+function checkPurity(uses: readonly NameUse[], exceptions: readonly string[], report: Report): void {
+  for (const { text, line, property } of uses) {
+    if (exceptions.includes(text)) continue
+    if (text !== 'Math') report(line, 'purity', `${text}: time and chance come in as data, and nothing here waits`)
+    else if (property === 'random') report(line, 'purity', 'Math.random: chance comes in as a Prng')
+    else if (property === undefined) report(line, 'purity', 'Math: name the function, as in Math.floor')
   }
 }
 
 /** Timers and deadlines must use `performance.now()`, which is not affected by setting the clock. */
-function checkClock(tokens: readonly Token[], report: Report): void {
-  for (const [index, { text, line }] of tokens.entries()) {
-    const before = tokens[index - 1]?.text
-    if (text === 'Date' && before !== '.' && tokens[index + 1]?.text !== ':')
-      report(line, 'wall-clock', 'Date: decide by performance.now(), which never goes back')
+function checkClock(uses: readonly NameUse[], report: Report): void {
+  for (const { text, line } of uses) {
+    if (text === 'Date') report(line, 'wall-clock', 'Date: decide by performance.now(), which never goes back')
   }
 }
