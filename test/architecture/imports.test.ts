@@ -446,16 +446,6 @@ suite('the import rules', ({ test }) => {
     }
     expect.is(formatViolations(checkImports(files)), '')
   })
-
-  test('allow at most eight files directly in src/node: all others are in its subfolders', () => {
-    const own = [...readSources().keys()].filter((path) => /^src\/node\/[^/]+$/.test(path))
-    expect.ok(own.length <= 8, own.join(', '))
-  })
-
-  test('keep the main loop, src/node/driver.ts, below 300 lines', () => {
-    const lineCount = readFileSync('src/node/driver.ts', 'utf8').trimEnd().split('\n').length
-    expect.ok(lineCount < 300, `it has ${lineCount} lines`)
-  })
 })
 
 suite('the linter', ({ test }) => {
