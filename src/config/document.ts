@@ -1,12 +1,12 @@
-import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from 'yaml'
-import type { Document, ErrorCode, Node, ParsedNode } from 'yaml'
+import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml'
+import type { Alias, Document, ErrorCode, Node } from 'yaml'
 import type { Origin, Report } from './problem.js'
 
 /** A YAML value with its position in the file. */
 export type Located =
   | { readonly kind: 'mapping'; readonly at: Origin; readonly entries: readonly LocatedEntry[] }
   | { readonly kind: 'list'; readonly at: Origin; readonly items: readonly Located[] }
-  | { readonly kind: 'scalar'; readonly at: Origin; readonly value: unknown }
+  | { readonly kind: 'scalar'; readonly at: Origin; readonly value: unknown; readonly text?: string | undefined }
 
 export interface LocatedEntry {
   readonly key: string
@@ -40,12 +40,9 @@ export function readDocument(text: string, file: string, report: Report): Locate
     const { line, col } = lines.linePos(offset)
     return { source: file, line: Math.max(line, 1), column: Math.max(col, 1) }
   }
-  let readable = true
-  for (const problem of [...document.errors, ...document.warnings]) {
-    report(originAt(problem.pos[0]), describeSyntax(problem.code, problem.message))
-    if (problem.code !== 'DUPLICATE_KEY') readable = false
-  }
-  if (!readable) return undefined
+  const errors = [...document.errors, ...document.warnings]
+  for (const { pos, code, message } of errors) report(originAt(pos[0]), describeSyntax(code, message))
+  if (errors.length > 0) return undefined
   try {
     return new Walker(document, originAt, report).locate(document.contents, start, 0)
   } catch (problem) {
@@ -65,7 +62,7 @@ function parseQuietly(text: string, lineCounter: LineCounter): Document.Parsed {
   const hidden = Object.entries(process.env).filter(([name]) => DEBUG_VARIABLES.includes(name))
   for (const [name] of hidden) delete process.env[name]
   try {
-    return parseDocument(text, { lineCounter, prettyErrors: false, stringKeys: true, uniqueKeys: true })
+    return parseDocument(text, { lineCounter, prettyErrors: false, stringKeys: true, uniqueKeys: false })
   } finally {
     Object.assign(process.env, Object.fromEntries(hidden))
   }
@@ -86,7 +83,7 @@ const FIXED_MESSAGES: readonly ErrorCode[] = [
 ]
 
 function describeSyntax(code: ErrorCode, message: string): string {
-  if (code === 'DUPLICATE_KEY') return 'this key is given twice; keep one of them'
+  if (code === 'RESOURCE_EXHAUSTION') return TOO_DEEP
   if (code === 'MULTIPLE_DOCS') return 'the file holds several YAML documents; keep one, without "---" in between'
   if (code === 'BAD_DQ_ESCAPE')
     return 'YAML syntax: a backslash in double quotes begins an escape, and this is none; use single quotes'
@@ -94,28 +91,51 @@ function describeSyntax(code: ErrorCode, message: string): string {
   return 'YAML syntax: this cannot stand here; check indentation, commas and brackets, and put a value that begins with a sign in quotes'
 }
 
+const TOO_DEEP = `the file nests deeper than ${DEPTH_MAX} levels`
+
 class TooLargeError extends Error {}
 
 /** Converts the tree of the `yaml` package to `Located` and expands aliases, within limits. */
 class Walker {
-  readonly #document: Document<ParsedNode, boolean>
+  readonly #targets = new Map<Alias, Node | undefined>()
   readonly #originAt: (offset: number) => Origin
   readonly #report: Report
   #left = NODES_MAX
 
-  constructor(document: Document<ParsedNode, boolean>, originAt: (offset: number) => Origin, report: Report) {
-    this.#document = document
+  constructor(document: Document.Parsed, originAt: (offset: number) => Origin, report: Report) {
     this.#originAt = originAt
     this.#report = report
+    this.#index(document)
+  }
+
+  /** Resolves aliases and reports duplicate keys in one pass. The `yaml` package takes quadratic time for both. */
+  #index(document: Document.Parsed): void {
+    const anchors = new Map<string, Node>()
+    visit(document, {
+      Node: (_key, node, path) => {
+        // The path holds the document, and at most a mapping and a pair for each level.
+        if (path.length > 2 * DEPTH_MAX + 1) throw new TooLargeError(TOO_DEEP)
+        if (isAlias(node)) this.#targets.set(node, anchors.get(node.source))
+        else if (node.anchor !== undefined) anchors.set(node.anchor, node)
+        if (!isMap(node)) return
+        const seen = new Set<unknown>()
+        for (const { key } of node.items) {
+          if (!isScalar(key)) continue
+          if (seen.has(key.value))
+            this.#report(this.#originAt(key.range?.[0] ?? 0), 'this key is given twice; keep one of them')
+          seen.add(key.value)
+        }
+      }
+    })
   }
 
   locate(node: Node | null | undefined, parent: Origin, depth: number): Located {
     if (--this.#left < 0)
       throw new TooLargeError(`the file expands to more than ${NODES_MAX} values; use fewer aliases`)
-    if (depth > DEPTH_MAX) throw new TooLargeError(`the file nests deeper than ${DEPTH_MAX} levels`)
+    if (depth > DEPTH_MAX) throw new TooLargeError(TOO_DEEP)
     const at = node?.range == null ? parent : this.#originAt(node.range[0])
     if (isAlias(node)) {
-      const target = node.resolve(this.#document)
+      const target = this.#targets.get(node)
       if (target !== undefined) return { ...this.locate(target, at, depth + 1), at }
       this.#report(
         at,
@@ -129,7 +149,9 @@ class Walker {
     if (isSeq(node)) {
       return { kind: 'list', at, items: node.items.map((item) => this.locate(nodeOf(item), at, depth + 1)) }
     }
-    return { kind: 'scalar', at, value: isScalar(node) ? node.value : null }
+    return isScalar(node)
+      ? { kind: 'scalar', at, value: node.value, text: node.source }
+      : { kind: 'scalar', at, value: null }
   }
 
   #entry(keyNode: unknown, valueNode: unknown, parent: Origin, depth: number): LocatedEntry {

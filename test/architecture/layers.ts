@@ -205,6 +205,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
   sim: {
     modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'lua', 'disk/log', 'overview'],
+    files: ['src/config/document.ts'],
     packages: ['node:', 'commander', 'yaml'],
     pure: false
   }

@@ -41,12 +41,7 @@ const WRONG: ReadonlyArray<{
     at: '1:11',
     says: 'there is no key "dellay" in network; did you mean "delay"?'
   },
-  {
-    name: 'a key given twice',
-    text: 'nodes: 3\npartitions: 1\nnodes: 5',
-    at: '3:1',
-    says: '"nodes" is given twice (first in line 1)'
-  },
+  { name: 'a key given twice', text: 'nodes: 3\npartitions: 1\nnodes: 5', at: '3:1', says: 'this key is given twice' },
   {
     name: 'a wrong type',
     text: 'nodes: [3]',
@@ -284,7 +279,7 @@ const WRONG: ReadonlyArray<{
     at: '1:18',
     says: 'must be one of the nodes node1 to node3'
   },
-  { name: 'an unknown anchor', text: 'nodes: *n', at: '1:8', says: 'there is no anchor "&n"' },
+  { name: 'an unknown anchor', text: 'nodes: *n', at: '1:8', says: 'refers to an anchor, but none' },
   { name: 'broken syntax', text: 'steps: [', at: '1:9', says: 'YAML syntax' },
   { name: 'two documents', text: 'nodes: 3\n---\nnodes: 5', at: '2:1', says: 'several YAML documents' },
   { name: 'a file with a list instead of a mapping', text: '- 1', at: '1:1', says: 'the file must be a mapping' }
@@ -431,8 +426,8 @@ suite('hostile scenario files', ({ test }) => {
   }
 
   test('a file that is too large is rejected without being parsed', () => {
-    expect.equal(problemsOf('#'.repeat(512 * 1024 + 1)), [
-      '1:1 the file has 524289 characters; at most 524288 are allowed'
+    expect.equal(problemsOf('#'.repeat(1024 * 1024 + 1)), [
+      '1:1 the file has 1048577 characters; at most 1048576 are allowed'
     ])
   })
 
@@ -442,7 +437,7 @@ suite('hostile scenario files', ({ test }) => {
       (_, i) => `k${i}: &k${i} [${Array.from({ length: 10 }, () => (i === 0 ? 'x' : `*k${i - 1}`)).join(', ')}]`
     ).join('\n')
     expect.match(problemsOf(bomb).join('\n'), 'expands to more than')
-    expect.match(problemsOf('a: &a [*a]').join('\n'), 'use fewer aliases')
+    expect.match(problemsOf('a: &a [*a]').join('\n'), 'nests deeper')
   })
 
   test('many keys, many mistakes and many aliases take little time', () => {
