@@ -50,6 +50,7 @@ function compile(folders) {
   for (const path of [...changed, ...deleted]) {
     if (/^(src|protocols)\//.test(path)) remove('dist/bundle')
     if (path.startsWith('src/page/')) remove('dist/page')
+    if (path.startsWith('sim/report/')) remove('dist/sim/report/script')
   }
   for (const path of deleted) {
     remove(compiledOf(path))
@@ -125,6 +126,8 @@ const programOptions = () =>
     }
   }))
 
+const reportOptions = () => [{ entryPoints: ['sim/report/page/main.ts'], format: 'iife' }]
+
 function pageOptions() {
   const common = { minify: true, target: ['chrome116', 'firefox124', 'safari17.4'] }
   // The shared styles come first, so that those of a view override them.
@@ -185,6 +188,7 @@ else {
   try {
     compile(['src', 'protocols', 'sim', ...(has('--no-tests') ? [] : ['test'])])
     await bundle('page', 'the web page', pageOptions)
+    await bundle('sim/report/script', "the simulator's report", reportOptions)
     if (!has('--no-bundle')) await bundle('bundle', 'the program', programOptions)
   } catch (error) {
     if (error.status === undefined && error.errors === undefined) throw error

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import type { Recording } from '../run/recording.js'
 import { BODY } from './body.js'
-import { bundle } from './bundle.js'
 import { escapeHtml, escapeJson } from './escape.js'
 import { againCommand, headerHtml } from './header.js'
 import { pageData } from './page-build.js'
@@ -16,7 +16,7 @@ import { STYLE } from './styles.js'
  */
 export function renderReport(recording: Recording, again: string = againCommand(recording)): string {
   const data = pageData(recording)
-  const script = bundle(new URL('./page/main.js', import.meta.url))
+  const script = readFileSync(new URL('./script/main.js', import.meta.url), 'utf8') // build.js bundles it from ./page
   const policy = `default-src 'none'; style-src '${hashOf(STYLE)}'; script-src '${hashOf(script)}'; base-uri 'none'; form-action 'none'`
   return `<!doctype html>
 <html lang="en">

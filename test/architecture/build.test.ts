@@ -18,7 +18,7 @@ function node(...args: string[]): string {
 
 suite('the build, of a small imitation of the project', ({ test, before }) => {
   before(() => {
-    for (const folder of ['src/page', 'src/program', 'protocols', 'sim', 'test'])
+    for (const folder of ['src/page', 'src/program', 'protocols', 'sim/report/page', 'test'])
       mkdirSync(join(root, folder), { recursive: true })
     for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts'])
       copyFileSync(file, join(root, file))
@@ -28,6 +28,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
       'src/page/index.html',
       'src/program/start-node.ts',
       'src/program/worker.ts',
+      'sim/report/page/main.ts',
       'test/a.ts'
     ])
       write(file, '')
@@ -35,7 +36,10 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   })
 
   test('says what it does, and does nothing the second time', () => {
-    expect.is(node('build.js'), 'compiling 6 files\nbundling the web page\nbundling the program')
+    expect.is(
+      node('build.js'),
+      "compiling 7 files\nbundling the web page\nbundling the simulator's report\nbundling the program"
+    )
     expect.is(node('build.js'), '')
   })
 

@@ -417,7 +417,7 @@ suite('the report page', ({ test }) => {
     const html = renderReport(EMPTY)
     const script = blocks(html, 'script')[0] ?? ''
     expect.instance(new Script(script), Script)
-    const wanted = [...script.matchAll(/(?:element|Surface|attachChoice|attachSwitches)\('([\w-]+)'/g)].map(
+    const wanted = [...script.matchAll(/(?:element|Surface|attachChoice|attachSwitches)\("([\w-]+)"/g)].map(
       ([, id = '']) => id
     )
     expect.ok(wanted.length >= 15, `only ${wanted.join(' ')}`)
