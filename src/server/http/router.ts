@@ -16,9 +16,6 @@ const byPath = byPathAndMethod(routes)
 export const needOf = (method: string, path: string): Need =>
   method === 'OPTIONS' ? 'nothing' : (byPath.get(path)?.get(method)?.need ?? 'read')
 
-/** Paths of the HTTP contract that are not implemented yet. These paths, and all paths below them, get 501. */
-const notImplementedPaths = ['/v1/cluster/transfer']
-
 /** Sends a request to its route. */
 export function dispatch(exchange: Exchange): void {
   const { method, path, request } = exchange
@@ -79,11 +76,7 @@ function answerWithoutRoute(exchange: Exchange): void {
   const { method, path } = exchange
   if (method === 'OPTIONS' && serverPaths.includes(path)) return answerHealthCheck(exchange)
   const byMethod = byPath.get(path)
-  if (byMethod === undefined) {
-    const feature = notImplementedPaths.find((known) => path === known || path.startsWith(`${known}/`))
-    if (feature !== undefined) return exchange.fail({ code: 'not_implemented', feature })
-    return exchange.fail({ code: 'route_unknown', method, path: quote(path) })
-  }
+  if (byMethod === undefined) return exchange.fail({ code: 'route_unknown', method, path: quote(path) })
   if (method === 'OPTIONS') return exchange.succeedEmpty(['Allow', [...byMethod.keys(), method].join(', ')])
   exchange.fail({ code: 'method_not_allowed', method, allowed: [...byMethod.keys()] })
 }

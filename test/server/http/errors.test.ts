@@ -165,13 +165,6 @@ suite('errors', ({ test, before, after, beforeEach }) => {
   })
 
   test('features that are not built yet are 501, with their name', async () => {
-    const table: Array<[string, string, string]> = [['POST', '/v1/cluster/transfer', '/v1/cluster/transfer']]
-    for (const [method, path, feature] of table) {
-      const { status, code, message } = await ask(method, path)
-      expect.is(status, 501, path)
-      expect.is(code, 'not_implemented', path)
-      expect.is(message, `${feature} is not implemented yet`)
-    }
     const ranges = [
       ['POST', '/set'],
       ['POST', '/delete'],
@@ -282,7 +275,6 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       [post('/set', 'key=a&value=1', { 'Content-Type': 'text/plain' }), 415],
       [post('/nowhere', 'key=a&value=1'), 404],
       [post('/get?key=a', 'key=a&value=1'), 405],
-      [post('/v1/cluster/transfer', 'x'), 501],
       [post('/set', `key=a&value=${'x'.repeat(1024 * 1024 + 1)}`), 413],
       ['GET /get?key=%ZZ HTTP/1.1\r\nHost: x\r\n\r\n', 400],
       ['GET /get?key=zz HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nbody', 404],
