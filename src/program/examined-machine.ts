@@ -7,7 +7,7 @@ import { keyProofs } from './key-proof.js'
 import { containerMemoryBytes, descriptorsMax, nowMs, wallClock } from '../runtime/index.js'
 import { examineDirectory } from '../disk/level/index.js'
 import { IDENTITY_FILE, Lan, lanRoute, readIdentity, resolveName, tryHandshakes } from '../net/transport/index.js'
-import { VERSION } from './version.js'
+import { VERSION } from '../runtime/version.js'
 
 /** This machine, as `gokeydb doctor` looks at it. */
 export const thisMachine = (present: Machine['present']): Machine => ({

@@ -7,7 +7,7 @@ import { transportLimits } from '../net/transport/index.js'
 import type { MemoryBudgets, NodeOptions, NodeOrigin } from '../ports/index.js'
 import { descriptorsMax, randomSeed, shareDescriptors } from '../runtime/index.js'
 import { httpOptionsDefault } from '../server/http/index.js'
-import { VERSION } from './version.js'
+import { VERSION } from '../runtime/version.js'
 
 export const nodeOptionsOf = (
   settings: StartSettings,

@@ -32,7 +32,7 @@ import {
   stderrStream
 } from '../runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
-import { VERSION } from './version.js'
+import { VERSION } from '../runtime/version.js'
 
 /** Exit codes (`docs/reference/command-line.md`, "Stop a node"). */
 const STOPPED = 0

@@ -44,6 +44,7 @@ const LIBP2P = [
 
 /** This file adds features that Node.js 20 lacks. It exports nothing, and is always imported before libp2p. */
 const POLYFILL = 'src/runtime/polyfill.ts'
+const VERSION = 'src/runtime/version.ts'
 
 /** What the package's entries export of `client/database`. */
 const LIBRARY_EXPORTS = 'src/client/database/public.ts'
@@ -105,7 +106,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     ...adapter,
     modules: [...adapter.modules, 'net/sockets'],
     packages: ['node:', ...LIBP2P],
-    files: [POLYFILL]
+    files: [POLYFILL, VERSION]
   },
   'net/certificates': {
     modules: ['base'],
@@ -309,5 +310,5 @@ export function moduleOf(path: string): string | undefined {
 /** Whether other modules may import this file. */
 export function isDoor(path: string): boolean {
   if (path.startsWith('protocols/')) return /^protocols\/(\w+\/(index|messages)|index)\.ts$/.test(path)
-  return path === `src/${moduleOf(path) ?? ''}/index.ts` || path === POLYFILL || path === LIBRARY_EXPORTS
+  return path === `src/${moduleOf(path) ?? ''}/index.ts` || [POLYFILL, VERSION, LIBRARY_EXPORTS].includes(path)
 }

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import { VERSION } from '../../runtime/version.js'
 import type { Cable } from './cable.js'
 import { CircuitRelay } from './circuit-relay.js'
 import type { MemberConnection, RelayComponents } from './circuit-relay.js'
@@ -56,7 +57,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
   return await createLibp2p({
     start: false,
     privateKey: options.privateKey,
-    nodeInfo: { name: 'gokeydb', version: '1.0.0', userAgent: `gokeydb/1.0.0 ${randomBytes(8).toString('hex')}` }, // `Processes` distinguishes processes by the random number
+    nodeInfo: { name: 'gokeydb', version: VERSION, userAgent: `gokeydb/${VERSION} ${randomBytes(8).toString('hex')}` }, // `Processes` distinguishes processes by the random number
     addresses: { listen: [...options.listen], announceFilter: options.announceFilter },
     transports: [tcp({ dialOpts: DIAL_OPTIONS })],
     connectionGater: { denyDialMultiaddr: (address) => options.mayDial?.(address) === false },
