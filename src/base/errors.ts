@@ -216,3 +216,6 @@ export function describeKvError(detail: KvErrorDetail): string {
       return `an internal error: ${detail.reason}`
   }
 }
+
+/** The message of an error, or any other thrown value as a string. */
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

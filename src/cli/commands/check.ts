@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/index.js'
 import { isObject } from '../../client/http/index.js'
 import type { Health, Json, Severity } from '../../overview/index.js'
 import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
@@ -6,7 +7,6 @@ import type { NodeAnswer, WithToken } from '../asking/ask-node.js'
 import { finish } from '../output/closed-output.js'
 import type { Outcome } from '../output/closed-output.js'
 import { jsonLine, oneLine } from '../output/escapes.js'
-import { messageOf } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { constants, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { doubling } from '../../base/index.js'
+import { doubling, messageOf } from '../../base/index.js'
 import {
   GoKeyDbError,
   LOCK_TTL_MS_DEFAULT,
@@ -18,7 +18,6 @@ import { defineDataCommand, keyOf, LOCK_VARIABLES } from '../data/data-command.j
 import { LOCK_EXIT, LOCK_EXIT_TEXT } from '../data/exit-codes.js'
 import { isGroupRunning } from '../data/process-group.js'
 import type { Session } from '../data/session.js'
-import { messageOf } from '../output/text.js'
 
 /**
  * The signals that end the wait for the lock, and that are passed on once the command runs. Each of them would

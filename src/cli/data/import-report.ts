@@ -1,10 +1,11 @@
 /** What `import` prints, and its exit code. */
+import { messageOf } from '../../base/index.js'
 import { keyName } from '../../client/backup/index.js'
 import { bytesJson } from '../../client/http/index.js'
 import { REASONS } from '../../client/transfer/index.js'
 import type { ImportResult, Reason, Refusal } from '../../client/transfer/index.js'
 import { jsonLine } from '../output/escapes.js'
-import { countText, listText, messageOf } from '../output/text.js'
+import { countText, listText } from '../output/text.js'
 import type { BackupRun } from './backup-run.js'
 import { EXIT } from './exit-codes.js'
 

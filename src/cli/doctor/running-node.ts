@@ -1,5 +1,5 @@
 import { isObject } from '../../client/http/index.js'
-import { isLoopbackMultiaddr } from '../../base/index.js'
+import { isLoopbackMultiaddr, messageOf } from '../../base/index.js'
 import type { Finding } from '../../overview/index.js'
 import { endpointOf, endpointText } from '../asking/addresses.js'
 import { isLoopback, refusalOf } from '../asking/ask-node.js'
@@ -10,7 +10,7 @@ import { diagnosesOf } from './diagnosis.js'
 import type { Area, Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
 import { dial, DIALS_MAX, someOf } from './network.js'
-import { countText, messageOf, sizeText } from '../output/text.js'
+import { countText, sizeText } from '../output/text.js'
 
 const ASK_MS_MAX = 6000
 

@@ -99,5 +99,3 @@ export const jsonText = (value: unknown): string => `${JSON.stringify(value, und
 /** A path as it is typed in a shell. */
 export const shellText = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -1,4 +1,4 @@
-import { messageOf } from '../output/text.js'
+import { messageOf } from '../../base/index.js'
 import type { StartSettings } from './resolve-start.js'
 
 /** Why a node could not start. If one of its ports is in use, the text names the flag that changes that port. */

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { messageOf } from '../../base/index.js'
 import { errorIn, isObject, parseObject, ServerEventParser } from '../../client/http/index.js'
 import type { Activity, Json, Overview } from '../../overview/index.js'
 import { otherUrls } from '../asking/ask-cluster.js'
@@ -6,7 +7,6 @@ import { answerOf, NodeClient, refusalOf } from '../asking/ask-node.js'
 import type { NodeAnswer, WithToken } from '../asking/ask-node.js'
 import { isHealth } from '../commands/check.js'
 import { isPlan, isUnderWay } from '../output/plan.js'
-import { messageOf } from '../output/text.js'
 import type { Picture } from './frame.js'
 
 /** A node sends data every second. After this many ms without any, it counts as frozen or isolated. */

@@ -1,5 +1,5 @@
 /** Writes many keys as blocks (`DESIGN.md`, "Writing blocks"). */
-import { BUCKET_COUNT } from '../../base/index.js'
+import { BUCKET_COUNT, messageOf } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import {
   BLOCK_KEY_COUNT_MAX,
@@ -16,7 +16,7 @@ import { nowMs } from '../database/index.js'
 import { BlockSender, discardBlock } from './block-sender.js'
 import type { Unsent } from './block-sender.js'
 import type { Cluster } from './cluster.js'
-import { BackupError, messageOf } from './errors.js'
+import { BackupError } from './errors.js'
 import { keyName } from './lost-keys.js'
 import type { KeyName } from './lost-keys.js'
 import { countKeys } from './pages.js'

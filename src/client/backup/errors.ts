@@ -12,5 +12,3 @@ export class BackupError extends Error {
     this.hasChangedCluster = hasChangedCluster
   }
 }
-
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
-import { BUCKET_COUNT, DecodeError } from '../../base/index.js'
+import { BUCKET_COUNT, DecodeError, messageOf } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { beginsKey, compareBytes, decodeSavedKeys, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import type { Part } from '../../../protocols/kv/index.js'
-import { BackupError, messageOf } from './errors.js'
+import { BackupError } from './errors.js'
 import {
   BLOCK_CONTENT_BYTES_MAX,
   BLOCK_HEAD_BYTES,

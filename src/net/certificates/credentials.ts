@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
+import { messageOf } from '../../base/index.js'
 
 /** The three files of `network.tls`: their paths, or their texts. */
 export interface TlsFiles {
@@ -216,5 +217,3 @@ function keyIn(text: string): KeyObject | string {
     return 'holds a key that is damaged or cut short; copy the file again'
   }
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -1,5 +1,5 @@
+import { messageOf } from '../../base/index.js'
 import { DIALLED_SELF, OTHER_NODE_ANSWERS, WRONG_SECRET } from '../../ports/index.js'
-import { messageOf } from './errors.js'
 
 /** The error text if `PeerLink.mayDial` has left no address. */
 export const LOOPBACK_ELSEWHERE =

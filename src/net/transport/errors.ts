@@ -17,8 +17,5 @@ export class TransportError extends Error {
   }
 }
 
-/** The message of any thrown value. */
-export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown))
-
 /** Converts any thrown value to an error. */
 export const toError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)))

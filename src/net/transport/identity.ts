@@ -4,10 +4,10 @@ import { dirname } from 'node:path'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyFromRaw, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { PrivateKey } from '@libp2p/interface'
-import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE, silentLogger, toPeerId } from '../../base/index.js'
+import { messageOf, PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE, silentLogger, toPeerId } from '../../base/index.js'
 import type { Logger, PeerId } from '../../base/index.js'
 import { START_AS_NEW_NODE } from '../../ports/index.js'
-import { messageOf, TransportError } from './errors.js'
+import { TransportError } from './errors.js'
 
 /** A node's key pair and the peer id derived from it. */
 export interface Identity {

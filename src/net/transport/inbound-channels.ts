@@ -1,9 +1,10 @@
+import { messageOf } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import type { Stream } from '@libp2p/interface'
 import type { ChannelName } from '../../ports/index.js'
 import { channelTable } from './channel-table.js'
 import type { Counters } from './counters.js'
-import { messageOf, toError } from './errors.js'
+import { toError } from './errors.js'
 import { copyOf, FrameDecoder, FrameTooLongError } from './frame-decoder.js'
 
 /**

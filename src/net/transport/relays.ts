@@ -1,8 +1,8 @@
 import type { Connection } from '@libp2p/interface'
+import { messageOf } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
 import { OTHER_RELAYS_MAX, RELAYS_MAX } from '../../ports/index.js'
 import type { CircuitRelay } from './circuit-relay.js'
-import { messageOf } from './errors.js'
 import type { LinkHost, PeerLink } from './peer-link.js'
 import { within } from './stop-node.js'
 
