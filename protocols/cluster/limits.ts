@@ -1,9 +1,7 @@
-import { BUCKET_COUNT, PARTITION_COUNT_MAX } from '../types/index.js'
+import { BUCKET_COUNT, KIB, PARTITION_COUNT_MAX } from '../types/index.js'
 
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const CLUSTER_PROTOCOL = '/gokeydb/cluster/1.0.0'
-
-const KIB = 1024
 
 /** Bytes of a cluster's name, which is text for people. */
 export const CLUSTER_NAME_SIZE_BYTES_MAX = 256

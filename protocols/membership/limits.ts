@@ -1,7 +1,7 @@
+import { MIB } from '../types/index.js'
+
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const MEMBERSHIP_PROTOCOL = '/gokeydb/membership/1.0.0'
-
-const MIB = 1024 * 1024
 
 /**
  * Records in one `sync` message: twice the maximum number of members (512), because dead members stay listed for a

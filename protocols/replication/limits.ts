@@ -1,4 +1,4 @@
-import { PARTITION_COUNT_MAX } from '../types/index.js'
+import { MIB, PARTITION_COUNT_MAX } from '../types/index.js'
 
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const REPLICATION_PROTOCOL = '/gokeydb/replication/1.0.0'
@@ -7,8 +7,6 @@ export const REPLICATION_PROTOCOL = '/gokeydb/replication/1.0.0'
  * not support this protocol gets these messages on the main stream.
  */
 export const URGENT_REPLICATION_PROTOCOL = '/gokeydb/replication-urgent/1.0.0'
-
-const MIB = 1024 * 1024
 
 /**
  * Payload bytes of one log entry. A leader stops adding writes to an entry once it has 256 KiB, but the last write may

@@ -1,3 +1,5 @@
+import { KIB, MIB } from '../types/index.js'
+
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const SNAPSHOT_PROTOCOL = '/gokeydb/snapshot/1.0.0'
 
@@ -6,9 +8,6 @@ export const SNAPSHOT_PROTOCOL = '/gokeydb/snapshot/1.0.0'
  * `isVerified`.
  */
 export const SNAPSHOT_NOT_VERIFIED = 'the old replica has to be deleted first, so the sender has to verify its own'
-
-const KIB = 1024
-const MIB = 1024 * KIB
 
 /**
  * The maximum size of a key in the database. The longest keys consist of a short prefix and a client's key of 1 KiB.

@@ -1,7 +1,6 @@
-import { Prng } from '../../src/base/index.js'
+import { KIB, Prng } from '../../src/base/index.js'
 import type { Scenario, Step } from '../scenario/index.js'
 
-const KIB = 1024
 /**
  * Padded values make frames about this many times larger. On links as narrow as before, one frame could outlast the
  * time for healing.

@@ -1,9 +1,9 @@
+import { MIB } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
 import { originOf } from './problem.js'
 import type { ConfigProblem } from './problem.js'
 import { MEMORY_MIN_TEXT } from './schema.js'
 
-const MIB = 1024 * 1024
 const mibText = (bytes: number): string => `${Math.floor(bytes / MIB)}MiB`
 
 /** The memory limit that a node runs with, in bytes (Infinity for none), or why it cannot start. */

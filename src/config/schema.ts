@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import * as v from 'valibot'
-import { isNodeName, partitionCountProblem, toNodeName } from '../base/index.js'
+import { isNodeName, MIB, partitionCountProblem, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
 import { MAP_MEMBER_COUNT_MAX, MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
@@ -45,7 +45,6 @@ export function durationMs(maxMinutes: number, allowsZero = true): ValueSchema<n
   )
 }
 
-const MIB = 1024 * 1024
 /** The minimum memory that a node needs, formatted as a user would write it in the configuration. */
 export const MEMORY_MIN_TEXT = `${MEMORY_BYTES_MIN / MIB}MiB`
 const MEMORY_MESSAGE = `must be a size of at least ${MEMORY_MIN_TEXT} with its unit, such as 256MiB or 2GiB, or "unlimited"`

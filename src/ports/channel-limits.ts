@@ -1,3 +1,4 @@
+import { KIB, MIB } from '../base/index.js'
 import {
   CLUSTER_FRAME_SIZE_BYTES_MAX,
   KV_FRAME_SIZE_BYTES_MAX,
@@ -7,9 +8,6 @@ import {
 } from '../../protocols/index.js'
 import { holdsAnswer } from '../../protocols/membership/index.js'
 import type { ChannelName } from './transport.js'
-
-const KIB = 1024
-const MIB = 1024 * KIB
 
 /** What happens to a frame that does not fit into its channel's queue. */
 export type Overflow =

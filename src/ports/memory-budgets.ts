@@ -1,4 +1,4 @@
-const MIB = 1024 * 1024
+import { MIB } from '../base/index.js'
 
 /**
  * A node does not start with less memory than this. When clients write large values, about half of a node's memory has

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { resolveStart, START_FLAGS } from '../cli/index.js'
 import { checkFlag, checkOptions, invalidArgument, mustBe, refusal } from '../client/database/index.js'
-import { isLoopbackMultiaddr } from '../base/index.js'
+import { isLoopbackMultiaddr, MIB } from '../base/index.js'
 import {
   formatProblem,
   formatTcpAddress,
@@ -16,7 +16,6 @@ import type { KeyOverride } from '../config/index.js'
 import { HOST_OPTIONS } from '../embedded/index.js'
 import type { NodeSettings } from './start-node.js'
 
-const MIB = 1024 * 1024
 /**
  * An embedded node shares its process, so it uses less memory than a standalone one. With this, caches are about a
  * quarter of their full size.

@@ -1,9 +1,9 @@
 import { totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { MIB } from '../base/index.js'
 import type { MemoryGauge } from '../ports/index.js'
 
-const MIB = 1024 * 1024
 /**
  * A worst-case allocation rate, higher than any seen on a node. The next check is timed for when this rate would use up
  * the remaining headroom.

@@ -1,8 +1,8 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { MIB } from '../base/index.js'
 
-const MIB = 1024 * 1024
 /**
  * The size of each of the young generation's two halves, which V8 would let grow to 16 MiB or more. With a lower value,
  * more objects of requests in progress survive a collection, which costs processor time (`docs/internals/measurements.md`,

@@ -1,3 +1,4 @@
+import { KIB } from '../../../src/base/index.js'
 import { mean, quantile, row } from '../metrics.js'
 import type { Row } from '../metrics.js'
 import { modeOf } from '../modes.js'
@@ -8,7 +9,6 @@ import { FAULTY, RAPID_SIZE } from './lossy.js'
 
 const DURATION_MS = 60_000
 const SECOND_MS = 1000
-const KIB = 1024
 
 /** The experiment in Figure 8 and Table 2 of the Rapid paper: ten of a thousand members crash at the same time. */
 export const w9: Workload = {

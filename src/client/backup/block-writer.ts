@@ -1,5 +1,5 @@
 /** Writes many keys as blocks (`DESIGN.md`, "Writing blocks"). */
-import { BUCKET_COUNT, messageOf } from '../../base/index.js'
+import { BUCKET_COUNT, messageOf, MIB } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import {
   BLOCK_KEY_COUNT_MAX,
@@ -22,7 +22,6 @@ import type { KeyName } from './lost-keys.js'
 import { countKeys } from './pages.js'
 import type { BlockOutcome } from './rejected-blocks.js'
 
-const MIB = 1024 * 1024
 /**
  * Sending begins when `min` bytes of keys are buffered, and `add` waits at the maximum. More would make larger blocks,
  * of which each costs the cluster about as much as a transaction.

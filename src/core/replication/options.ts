@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.js'
+import { assert, KIB, MIB } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 
 /** Settings that all Raft groups share. */
@@ -94,9 +94,6 @@ export interface GroupOptions extends GroupTuning {
    */
   readonly preferred: MemberId | undefined
 }
-
-const KIB = 1024
-const MIB = 1024 * KIB
 
 export const defaultGroupOptions: GroupTuning = {
   heartbeatMs: 100,

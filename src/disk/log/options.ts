@@ -1,8 +1,5 @@
+import { GIB, KIB, MIB } from '../../base/index.js'
 import { LARGE_VALUE_BYTES } from '../../core/disk-format/index.js'
-
-const KIB = 1024
-const MIB = 1024 * KIB
-const GIB = 1024 * MIB
 
 export interface SegmentLogOptions {
   /**

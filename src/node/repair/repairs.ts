@@ -1,3 +1,4 @@
+import { MIB } from '../../base/index.js'
 import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
 import { memberById, partitionAt } from '../../core/cluster-map/index.js'
 import {
@@ -20,7 +21,6 @@ import type { Remains } from './copies.js'
 import { LostRecords } from './lost-records.js'
 import { makeStandIns } from './stand-ins.js'
 
-const MIB = 1024 * 1024
 /** The maximum number of record repairs without a waiter. For further damaged records, only the buckets are marked. */
 const OPEN_MAX = 4096
 /**

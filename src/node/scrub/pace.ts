@@ -1,6 +1,4 @@
-import { TokenBucket } from '../../base/index.js'
-
-const KIB = 1024
+import { KIB, TokenBucket } from '../../base/index.js'
 
 /**
  * Work is counted in bytes that are read, checked and hashed. A record, a read of a range and a log

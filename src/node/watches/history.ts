@@ -1,4 +1,4 @@
-import { DecodeError } from '../../base/index.js'
+import { DecodeError, KIB } from '../../base/index.js'
 import type { Bucket, BucketRange, PartitionId, Revision } from '../../base/index.js'
 import {
   decodeHistoryChanges,
@@ -17,7 +17,6 @@ import type { NodeContext } from '../context/node-context.js'
 import type { HistoryBoot } from '../persistence/history-boot.js'
 import { hasBucket, isSameRange } from './ranges.js'
 
-const KIB = 1024
 /**
  * A chunk is closed once its changes have this many bytes, and a response to a pull takes no further chunk. Decoding
  * that much takes about 1 ms.

@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.js'
+import { assert, MIB } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan } from '../../../protocols/kv/index.js'
@@ -20,7 +20,6 @@ import type { WatchOwner } from './watch.js'
 import { WatchList } from './watch-list.js'
 import type { WatchGroup } from './watch-list.js'
 
-const MIB = 1024 * 1024
 /**
  * Marks are sent after this many ms, at the next check. Together that is less than the ten seconds that clients are
  * guaranteed.
