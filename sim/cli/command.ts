@@ -99,7 +99,7 @@ export function jobsOf(
 
 async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number> {
   const draws = args.progress ?? (process.stderr.isTTY && !args.trace)
-  const progress = new Progress(jobs.length, draws ? process.stderr : undefined)
+  const progress = new Progress(jobs.length, draws)
   const results = new Map<Job, JobResult>()
   let firstFailure: { readonly job: Job; readonly after: number } | undefined
   const done = (job: Job, result: JobResult): boolean => {
@@ -113,11 +113,14 @@ async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number
     }
     return !(args.firstFailure && firstFailure !== undefined)
   }
-  if (args.jobs > 1) await runSideBySide(jobs, args.jobs, done)
-  else {
-    for (const job of jobs) if (!done(job, await runJob(job, { trace: args.trace }))) break
+  try {
+    if (args.jobs > 1) await runSideBySide(jobs, args.jobs, done)
+    else {
+      for (const job of jobs) if (!done(job, await runJob(job, { trace: args.trace }))) break
+    }
+  } finally {
+    progress.clear() // the bar's timer would keep the process alive
   }
-  progress.clear()
   const shown = firstFailure?.job ?? jobs[0]
   if (args.report !== undefined && shown !== undefined) {
     writeFileSync(args.report, await writeReport(shown))

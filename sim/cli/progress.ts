@@ -1,37 +1,32 @@
-/** Width of the bar, in characters. */
-const WIDTH = 24
-/** Milliseconds between two updates of the bar. */
-const EVERY_MS = 200
+import type { SingleBar } from 'cli-progress'
+import { createProgressBar } from './progress-bar.js'
 
 /**
  * A one-line progress bar for the simulator: finished seeds (runs), failures, and simulated seconds per real second.
  */
 export class Progress {
   readonly #total: number
-  readonly #stream: { write(text: string): unknown } | undefined
+  readonly #bar: SingleBar | undefined
   readonly #begunMs = performance.now()
   #done = 0
   #failures = 0
   #virtualUs = 0
-  #drawnMs = -Infinity
 
-  /** @param stream the terminal for the bar, or undefined to draw no bar */
-  constructor(total: number, stream: { write(text: string): unknown } | undefined) {
+  constructor(total: number, hasBar: boolean) {
     this.#total = total
-    this.#stream = stream
+    this.#bar = hasBar ? createProgressBar('seeds') : undefined
   }
 
   seedDone(failed: boolean, virtualUs: number): void {
     this.#done++
     if (failed) this.#failures++
     this.#virtualUs += virtualUs
-    if (performance.now() - this.#drawnMs >= EVERY_MS || this.#done === this.#total) this.#draw()
+    this.#draw()
   }
 
   /** Clears the bar before other output. */
   clear(): void {
-    this.#stream?.write('\r\u001b[K')
-    this.#drawnMs = -Infinity
+    this.#bar?.stop()
   }
 
   summary(): string {
@@ -47,13 +42,9 @@ export class Progress {
   }
 
   #draw(): void {
-    if (this.#stream === undefined) return
-    this.#drawnMs = performance.now()
-    const filled = Math.round((WIDTH * this.#done) / Math.max(1, this.#total))
-    const seconds = this.#seconds()
-    this.#stream.write(
-      `\r\u001b[K[${'█'.repeat(filled)}${'·'.repeat(WIDTH - filled)}] ${this.#done}/${this.#total} seeds, ${this.#failures} failed, ` +
-        `${(this.#virtualUs / 1_000_000 / seconds).toFixed(0)} virtual s/s, ${(this.#done / seconds).toFixed(1)} seeds/s`
-    )
+    const rate = (count: number): number => count / this.#seconds()
+    const status = `${this.#failures} failed, ${rate(this.#virtualUs / 1_000_000).toFixed(0)} virtual s/s, ${rate(this.#done).toFixed(1)} seeds/s`
+    if (this.#bar?.isActive === true) this.#bar.update(this.#done, { status })
+    else this.#bar?.start(this.#total, this.#done, { status })
   }
 }

@@ -1,5 +1,4 @@
-/** Width of the bar, in characters. */
-const WIDTH = 24
+import { createProgressBar } from '../cli/progress-bar.js'
 
 /**
  * A progress bar in one line: how many mutants (planted bugs) are finished, and which ones are being tried. Other
@@ -7,15 +6,13 @@ const WIDTH = 24
  */
 export class Bar {
   readonly #total: number
-  readonly #stream: NodeJS.WriteStream | undefined
+  readonly #bar = process.stderr.isTTY ? createProgressBar('mutants') : undefined
   readonly #trying = new Map<string, number>()
   #done = 0
   #alive = 0
 
-  /** @param stream the output for the bar. No bar is drawn if it is undefined or not a terminal. */
-  constructor(total: number, stream: NodeJS.WriteStream | undefined) {
+  constructor(total: number) {
     this.#total = total
-    this.#stream = stream?.isTTY === true ? stream : undefined
   }
 
   /** Shows how many seeds a mutant has survived so far. */
@@ -34,15 +31,13 @@ export class Bar {
   }
 
   clear(): void {
-    this.#stream?.write('\r\u001b[K')
+    this.#bar?.stop()
   }
 
   #draw(): void {
-    if (this.#stream === undefined) return
-    const filled = Math.round((WIDTH * this.#done) / Math.max(1, this.#total))
     const trying = [...this.#trying].map(([id, seeds]) => `${id} (${seeds} seeds)`).join(', ')
-    this.#stream.write(
-      `\r\u001b[K[${'█'.repeat(filled)}${'·'.repeat(WIDTH - filled)}] ${this.#done}/${this.#total} mutants, ${this.#alive} not killed; ${trying}`
-    )
+    const status = `${this.#alive} not killed; ${trying}`
+    if (this.#bar?.isActive === true) this.#bar.update(this.#done, { status })
+    else this.#bar?.start(this.#total, this.#done, { status })
   }
 }

@@ -80,7 +80,7 @@ async function run(
   try {
     const control = new Control(unmodified.simulator)
     const controlled = await runControl(control, mutants, controlSeeds)
-    const bar = new Bar(mutants.length, process.stderr)
+    const bar = new Bar(mutants.length)
     const outcomes: Outcome[] = []
     const waiting = [...mutants]
     const work = async (): Promise<void> => {

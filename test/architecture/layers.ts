@@ -207,7 +207,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   sim: {
     modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'lua', 'disk/log', 'overview'],
     files: ['src/config/document.ts'],
-    packages: ['node:', 'commander', 'yaml'],
+    packages: ['node:', 'cli-progress', 'commander', 'yaml'],
     pure: false
   }
 }
