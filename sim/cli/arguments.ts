@@ -136,7 +136,8 @@ function validateForFiles({ nodes, operationsPerSecond, profiles }: SimArguments
   return profile && `--${profile}: the only profile that applies to a scenario file is --segments`
 }
 
-const integerParser =
+/** A commander parser for integers from `min` to `max`, inclusive. */
+export const integerParser =
   (min: number, max: number) =>
   (text: string): number => {
     const number = /^\d+$/.test(text) ? Number(text) : NaN
