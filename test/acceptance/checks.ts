@@ -1,4 +1,4 @@
-import { Options, UsageError } from '../support/options.js'
+import { UsageError } from '../support/options.js'
 
 /** `run` returns a summary of its measurements, or throws if the claim is false. */
 export type Check = readonly [claim: string, run: () => Promise<string>]
@@ -45,10 +45,10 @@ export async function runChecks(
  */
 export async function runCheck(
   usage: string,
-  check: (options: Options, say: (line: string) => void) => Promise<boolean>
+  check: (say: (line: string) => void) => Promise<boolean>
 ): Promise<never> {
   try {
-    const hasPassed = await check(new Options(process.argv.slice(2)), console.log)
+    const hasPassed = await check(console.log)
     console.log(hasPassed ? '1 passed, 0 failed' : '0 passed, 1 failed')
     process.exit(hasPassed ? 0 : 1)
   } catch (error) {

@@ -1,64 +1,49 @@
+import { Command, Option } from 'commander'
+
 /** Thrown if the command line is wrong. The message names the wrong argument and the correct form. */
 export class UsageError extends Error {}
 
-/** The arguments of one command. Each is read once; any that remain at the end are mistakes. */
-export class Options {
-  readonly #args: string[]
+/** A commander option, and the value that it has if it is not given. */
+type TypedOption<Value> = readonly [option: Option, fallback: Value]
 
-  constructor(args: readonly string[]) {
-    this.#args = [...args]
-  }
+/** The kinds of option that `parseOptions` takes. `numbers` is a list, as in `--connections 1,16,64`. */
+export const option = {
+  flag: (name: string): TypedOption<boolean> => [new Option(name), false],
+  text: (name: string): TypedOption<string | undefined> => [new Option(`${name} <TEXT>`), undefined],
+  number: (name: string, fallback: number, range: Range = {}): TypedOption<number> => [
+    new Option(`${name} <N>`).argParser((text) => checkNumber(name, text, range)),
+    fallback
+  ],
+  numbers: (name: string, fallback: readonly number[], range: Range = {}): TypedOption<readonly number[]> => [
+    new Option(`${name} <N,N>`).argParser((list) => list.split(',').map((text) => checkNumber(name, text, range))),
+    fallback
+  ],
+  choice: <const Word extends string>(name: string, words: readonly [Word, ...Word[]]): TypedOption<Word> => [
+    new Option(`${name} <WORD>`).choices(words),
+    words[0]
+  ]
+}
 
-  /** Whether `--name` was given. */
-  flag(name: string): boolean {
-    const at = this.#args.indexOf(name)
-    if (at !== -1) this.#args.splice(at, 1)
-    return at !== -1
-  }
-
-  /** The argument after `--name`; undefined if there is none. */
-  text(name: string): string | undefined {
-    const at = this.#args.indexOf(name)
-    if (at === -1) return undefined
-    const [, value] = this.#args.splice(at, 2)
-    if (value === undefined || value.startsWith('--')) throw new UsageError(`${name} needs a value`)
-    return value
-  }
-
-  number(name: string, fallback: number, range: Range = {}): number {
-    const text = this.text(name)
-    return text === undefined ? fallback : checkNumber(name, text, range)
-  }
-
-  /** Several numbers, as in `--connections 1,16,64`. */
-  numbers(name: string, fallback: readonly number[], range: Range = {}): readonly number[] {
-    return (
-      this.text(name)
-        ?.split(',')
-        .map((text) => checkNumber(name, text, range)) ?? fallback
-    )
-  }
-
-  /** The value of `--name`, which must be one of `words`. The default is `words[0]`. */
-  choice<Word extends string>(name: string, words: readonly [Word, ...Word[]]): Word {
-    const text = this.text(name) ?? words[0]
-    const found = words.find((word) => word === text)
-    if (found === undefined) throw new UsageError(`${name} is ${words.join(' or ')}, not ${text}`)
-    return found
-  }
-
-  /** The positional arguments. Call this last, because it throws if any option has not been read yet. */
-  words(): readonly string[] {
-    const unknown = this.#args.find((arg) => arg.startsWith('-'))
-    if (unknown !== undefined) throw new UsageError(`there is no option ${unknown} here`)
-    return this.#args.splice(0)
-  }
-
-  /** Rejects all remaining arguments. */
-  end(): void {
-    const [word] = this.words()
-    if (word !== undefined) throw new UsageError(`nothing is known of "${word}" here`)
-  }
+/**
+ * Parses the command line. Returns each option's value under its key, and the positional arguments as `words`.
+ * @throws {UsageError} for an unknown option, an invalid value, or a positional argument without `allowWords`
+ */
+export function parseOptions<Values extends object>(
+  options: { readonly [Key in keyof Values]: TypedOption<Values[Key]> },
+  { allowWords = false, args = process.argv.slice(2) } = {}
+): Values & { readonly words: readonly string[] } {
+  const command = new Command()
+    .helpOption(false)
+    .allowExcessArguments(allowWords)
+    .configureOutput({ outputError: () => {} })
+    .exitOverride(({ message }) => {
+      throw new UsageError(message)
+    })
+  const entries = Object.entries<TypedOption<unknown>>(options)
+  for (const [, [each, fallback]] of entries) command.addOption(each.default(fallback))
+  const given = command.parse(args, { from: 'user' }).opts<Record<string, unknown>>()
+  const values = Object.fromEntries(entries.map(([key, [each]]) => [key, given[each.attributeName()]]))
+  return { ...(values as Values), words: command.args }
 }
 
 /** The allowed range of a number: by default at least 1, and an integer unless `fractions` is set. */

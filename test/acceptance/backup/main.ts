@@ -2,7 +2,7 @@
  * `npm run suite -- backup`: tests the guarantees of docs/how-to/backup.md with real processes. Linux only, because of
  * the memory measurements. The last line is `N passed, N failed`.
  */
-import { Options, UsageError } from '../../support/options.js'
+import { option, parseOptions, UsageError } from '../../support/options.js'
 import { restoreCollections } from './collections.js'
 import { followThePage } from './the-page.js'
 import { backUpManyKeys } from './many-keys.js'
@@ -11,9 +11,15 @@ import { backUpThroughFaults, restoreThroughFaults } from './faults.js'
 const USAGE =
   'npm run suite -- backup [page] [moment] [restore] [collections] [many] [--keys 1000000] [--elements 20000]    without a name: all'
 
-function readChecks(options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
-  const keyCount = options.number('--keys', 1_000_000)
-  const elementCount = options.number('--elements', 20_000)
+function readChecks(): Array<readonly [claim: string, run: () => Promise<string>]> {
+  const {
+    keyCount,
+    elementCount,
+    words: names
+  } = parseOptions(
+    { keyCount: option.number('--keys', 1_000_000), elementCount: option.number('--elements', 20_000) },
+    { allowWords: true }
+  )
   const checks = new Map<string, readonly [string, () => Promise<string>]>([
     ['page', ['the commands of docs/how-to/backup.md work, with TLS and a token', followThePage]],
     [
@@ -36,7 +42,6 @@ function readChecks(options: Options): Array<readonly [claim: string, run: () =>
       ]
     ]
   ])
-  const names = options.words()
   return (names.length > 0 ? names : [...checks.keys()]).map((name) => {
     const check = checks.get(name)
     if (check === undefined) throw new UsageError(`there is no check "${name}"`)
@@ -45,7 +50,7 @@ function readChecks(options: Options): Array<readonly [claim: string, run: () =>
 }
 
 try {
-  const checks = readChecks(new Options(process.argv.slice(2)))
+  const checks = readChecks()
   let failed = 0
   for (const [claim, run] of checks) {
     try {

@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import { damageAllNodes } from './all-nodes.js'
 import { setsBesideScrub } from './beside-scrub.js'
@@ -14,15 +14,19 @@ const USAGE = `npm run suite -- damage [CHECK...] [--seed N] [--verbose]    dama
   sets        [--pairs 8]                        the rate of sets beside the background scrub`
 
 await runChecks(USAGE, () => {
-  const options = new Options(process.argv.slice(2))
-  const seed = options.number('--seed', randomInt(1, 1_000_000))
-  const isVerbose = options.flag('--verbose')
-  const rounds = options.number('--rounds', 0)
-  const megabytes = options.number('--megabytes', 1000, { min: 20 })
-  const trials = options.number('--trials', 5, { min: 0 })
-  const pairs = options.number('--pairs', 8, { min: 2 })
+  const { seed, isVerbose, rounds, megabytes, trials, pairs, words } = parseOptions(
+    {
+      seed: option.number('--seed', randomInt(1, 1_000_000)),
+      isVerbose: option.flag('--verbose'),
+      rounds: option.number('--rounds', 0),
+      megabytes: option.number('--megabytes', 1000, { min: 20 }),
+      trials: option.number('--trials', 5, { min: 0 }),
+      pairs: option.number('--pairs', 8, { min: 2 })
+    },
+    { allowWords: true }
+  )
   return {
-    names: options.words(),
+    names: words,
     checks: {
       'one-node': [
         'damage to any file of one node heals, or the node stops with the remedy',

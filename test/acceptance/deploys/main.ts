@@ -1,6 +1,6 @@
 import { connect } from '../../../src/index.js'
 import { defaultTuning } from '../../../src/ports/index.js'
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { eventually, freePorts, json } from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
 import { expectExactlyOnce } from '../embedded/counting.js'
@@ -65,11 +65,10 @@ async function deploy(generations: number, start: (options: InstanceOptions) => 
 }
 
 await runChecks(USAGE, () => {
-  const options = new Options(process.argv.slice(2))
-  const generations = options.number('--generations', 10)
+  const { generations, words } = parseOptions({ generations: option.number('--generations', 10) }, { allowWords: true })
   const checks: Record<string, Check> = {
     command: [`${generations} generations of the command lose no write`, () => deploy(generations, startCommand)],
     open: [`${generations} generations of open() lose no write`, () => deploy(generations, startApplication)]
   }
-  return { checks, names: options.words() }
+  return { checks, names: words }
 })

@@ -2,7 +2,7 @@
  * `npm run suite -- embedded`: tests the guarantees of `open` and `connect` with real processes that are killed, frozen
  * and blocked meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { countThroughBlock, countThroughKills } from './applications.js'
@@ -14,9 +14,10 @@ npm run suite -- embedded --soak [MINUTES]             2,000 writes a second, by
 
 await runChecks(USAGE, () => {
   const args = process.argv.slice(2)
-  const options = new Options(args.at(-1) === '--soak' ? [...args, '15'] : args)
-  const minutes = options.number('--soak', 0, { min: 0.1, fractions: true })
-  const killCount = options.number('--kills', 6)
+  const { minutes, killCount, words } = parseOptions(
+    { minutes: option.number('--soak', 0, { min: 0.1, fractions: true }), killCount: option.number('--kills', 6) },
+    { allowWords: true, args: args.at(-1) === '--soak' ? [...args, '15'] : args }
+  )
   const checks: Record<string, Check> =
     minutes > 0
       ? { soak: ['a client makes 2,000 writes a second into database 1 without a 429', () => writeSteadily(minutes)] }
@@ -25,5 +26,5 @@ await runChecks(USAGE, () => {
           block: ['an application that blocks its event loop for 5 s disturbs no other', countThroughBlock],
           connect: ['a client with one address outlives that node', countThroughOneAddress]
         }
-  return { checks, names: options.words() }
+  return { checks, names: words }
 })

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { temporaryDirectory } from '../../process/processes.js'
 import { VALUE_BYTES } from '../../support/requests.js'
 import { prepareWrk } from '../../support/wrk.js'
-import type { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { median } from '../../support/statistics.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
 import { directoryMib, proportionalMib, stolenSeconds } from '../../support/usage.js'
@@ -44,13 +44,14 @@ const FLUSH_EVERY_MS = 20
 const WARM_UP_SECONDS = 25
 
 /** `npm run suite -- endurance`: sets at full load. Returns whether nothing grew, stalled or failed. */
-export async function measureEndurance(options: Options, say: (line: string) => void): Promise<boolean> {
-  const minutes = options.number('--minutes', 60, { min: 0.1, fractions: true })
-  const seconds = options.number('--interval', 30)
-  const valueBytes = options.number('--value-bytes', VALUE_BYTES)
-  const connections = options.number('--connections', 64)
-  const via = options.choice('--via', ['master', 'other'])
-  options.end()
+export async function measureEndurance(say: (line: string) => void): Promise<boolean> {
+  const { minutes, seconds, valueBytes, connections, via } = parseOptions({
+    minutes: option.number('--minutes', 60, { min: 0.1, fractions: true }),
+    seconds: option.number('--interval', 30),
+    valueBytes: option.number('--value-bytes', VALUE_BYTES),
+    connections: option.number('--connections', 64),
+    via: option.choice('--via', ['master', 'other'])
+  })
   const directory = temporaryDirectory()
   const nodes = await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, via })
   const runSets = prepareWrk(nodes.http.set, valueBytes)

@@ -1,5 +1,5 @@
 import { strict as assert } from 'node:assert'
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { ask, eventually, freePorts, getKey, NodeProcess, setKey, temporaryDirectory } from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
 
@@ -77,11 +77,10 @@ const lostDisk = (): Promise<string> =>
   })
 
 await runChecks(USAGE, () => {
-  const options = new Options(process.argv.slice(2))
-  const times = options.number('--times', 20)
+  const { times, words } = parseOptions({ times: option.number('--times', 20) }, { allowWords: true })
   const checks: Record<string, Check> = {
     'at-once': ['five identical commands at once make one cluster', () => atOnce(times)],
     'lost-disk': ['the bootstrap member, restarted without its disk, joins its cluster', lostDisk]
   }
-  return { checks, names: options.words() }
+  return { checks, names: words }
 })

@@ -1,5 +1,5 @@
 /** `npm run suite -- import`: `gokeydb import` from real servers. The last line is `N passed, N failed`. */
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import { collectionsArriveEqual, etcdArrivesEqual, redisArrivesEqual } from './equal.js'
 import { readEtcd, readRedis, readRedisCluster } from './sources.js'
@@ -9,9 +9,10 @@ const USAGE = `npm run suite -- import [redis] [collections] [etcd] [redis-sourc
 Without a name: all. REDIS_SERVER and ETCD_SERVER name other programs, such as valkey-server.`
 
 await runChecks(USAGE, () => {
-  const options = new Options(process.argv.slice(2))
-  const keyCount = options.number('--keys', 200_000)
-  const elementCount = options.number('--elements', 20_000)
+  const { keyCount, elementCount, words } = parseOptions(
+    { keyCount: option.number('--keys', 200_000), elementCount: option.number('--elements', 20_000) },
+    { allowWords: true }
+  )
   const { REDIS_SERVER: redis = 'redis-server', ETCD_SERVER: etcd = 'etcd' } = process.env
   return {
     checks: {
@@ -25,6 +26,6 @@ await runChecks(USAGE, () => {
       'redis-cluster': ['a Redis Cluster is read completely, or rejected', () => readRedisCluster(redis)],
       'etcd-source': ['nothing of an etcd is dropped silently', () => readEtcd(etcd)]
     },
-    names: options.words()
+    names: words
   }
 })

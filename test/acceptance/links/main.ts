@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { expect } from '../../harness.js'
 import { insideNamespace, ip, Machine, run } from '../../process/namespaces.js'
 import { ask, each, eventually } from '../../process/processes.js'
@@ -118,10 +118,11 @@ ip('link', 'set', 'lo', 'up')
 const machines = [await Machine.make(1), await Machine.make(2), await Machine.make(3)]
 
 await runChecks(USAGE, () => {
-  const options = new Options(args)
-  const seconds = options.number('--seconds', 15)
-  const main = options.text('--main')
-  const kubo = options.text('--kubo') ?? KUBO
+  const { seconds, main, words, ...given } = parseOptions(
+    { seconds: option.number('--seconds', 15), main: option.text('--main'), kubo: option.text('--kubo') },
+    { allowWords: true }
+  )
+  const kubo = given.kubo ?? KUBO
   const onTrio = (check: typeof longLink) => async (): Promise<string> => {
     const trio = new Trio(machines, main)
     try {
@@ -138,5 +139,5 @@ await runChecks(USAGE, () => {
     fall: ['after a sudden fall to 4 Mbit/s, nothing is lost', onTrio(suddenFall)],
     kubo: ['Kubo pings a node three times', () => pingByKubo(kubo)]
   }
-  return { checks, names: options.words() }
+  return { checks, names: words }
 })

@@ -2,7 +2,7 @@ import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
 import { canLimitMemory } from '../../process/memory-groups.js'
 import { runCheck } from '../checks.js'
 import { measureLimited } from './memory-load.js'
-import type { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 
 const USAGE = `npm run suite -- memory    nodes under load stay within their memory limits
   --limits 256,512,0 (MiB; 0: none)  --nodes 1,3  --value-bytes 1000,100000,1048576  --connections 64  --partitions 16
@@ -12,18 +12,18 @@ const USAGE = `npm run suite -- memory    nodes under load stay within their mem
  * `npm run suite -- memory`: prints a table of memory and rates under limits.
  * @returns whether every node kept to its limit
  */
-async function measureMemory(options: Options, say: (line: string) => void): Promise<boolean> {
-  const limits = options.numbers('--limits', [256, 512, 0], { min: 0 })
-  const nodeCounts = options.numbers('--nodes', [1, 3], { max: 5 })
-  const sizes = options.numbers('--value-bytes', [1000, 100_000, VALUE_BYTES_MAX], { max: VALUE_BYTES_MAX })
-  const inGroups = !options.flag('--flag') && canLimitMemory()
-  const load = {
-    connections: options.number('--connections', 64),
-    partitions: options.number('--partitions', 16),
-    seconds: options.number('--seconds', 5),
-    inGroups
-  }
-  options.end()
+async function measureMemory(say: (line: string) => void): Promise<boolean> {
+  const { limits, nodeCounts, sizes, connections, partitions, seconds, ...given } = parseOptions({
+    limits: option.numbers('--limits', [256, 512, 0], { min: 0 }),
+    nodeCounts: option.numbers('--nodes', [1, 3], { max: 5 }),
+    sizes: option.numbers('--value-bytes', [1000, 100_000, VALUE_BYTES_MAX], { max: VALUE_BYTES_MAX }),
+    flag: option.flag('--flag'),
+    connections: option.number('--connections', 64),
+    partitions: option.number('--partitions', 16),
+    seconds: option.number('--seconds', 5)
+  })
+  const inGroups = !given.flag && canLimitMemory()
+  const load = { connections, partitions, seconds, inGroups }
   say(
     `${load.connections} connections, ${load.partitions} partitions; limits are set by ${load.inGroups ? 'a cgroup for each node' : '--memory, and nothing enforces them'}\n`
   )

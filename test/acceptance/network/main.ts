@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Options, UsageError } from '../../support/options.js'
+import { option, parseOptions, UsageError } from '../../support/options.js'
 import { insideNamespace } from '../../process/namespaces.js'
 import { eventually } from '../../process/processes.js'
 import { Cluster } from './cluster.js'
@@ -127,9 +127,7 @@ function lacking(): string | undefined {
 }
 
 try {
-  const options = new Options(process.argv.slice(2))
-  const logs = options.text('--logs')
-  const words = options.words()
+  const { logs, words } = parseOptions({ logs: option.text('--logs') }, { allowWords: true })
   const faults = FAULTS.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
   if (faults.length === 0) throw new UsageError(`no fault has ${words.join(' or ')} in its name`)
   const cannot = lacking() ?? insideNamespace(import.meta.url)?.cannot

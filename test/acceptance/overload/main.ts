@@ -2,8 +2,7 @@
 import { anonymousMib, CpuGroup } from '../../process/memory-groups.js'
 import { json, temporaryDirectory } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
-import { UsageError } from '../../support/options.js'
-import type { Options } from '../../support/options.js'
+import { option, parseOptions, UsageError } from '../../support/options.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
 import type { GoKeyDb, Layout } from '../../support/cluster.js'
 import { runCheck } from '../checks.js'
@@ -53,21 +52,27 @@ const isFull = (second: Second | undefined, carried: number): boolean =>
   second !== undefined && second.succeeded >= FULL_SHARE * carried && second.refused + second.failed === 0
 
 /** `npm run suite -- overload`. @returns whether the targets are reached */
-async function measureOverload(options: Options, say: (line: string) => void): Promise<boolean> {
-  const main = options.text('--main')
+async function measureOverload(say: (line: string) => void): Promise<boolean> {
+  const { main, times, seconds, cpuPercent, connections, workload, via, words } = parseOptions(
+    {
+      main: option.text('--main'),
+      times: option.number('--times', 10),
+      seconds: option.number('--seconds', 10),
+      cpuPercent: option.number('--cpu-percent', 0, { min: 0, max: 100 }),
+      connections: option.number('--connections', 512, { max: 3500 }),
+      workload: option.choice('--workload', ['set', 'get']),
+      via: option.choice('--via', ['master', 'other'])
+    },
+    { allowWords: true }
+  )
   const plan: Plan = {
-    times: options.number('--times', 10),
-    seconds: options.number('--seconds', 10),
-    cpuPercent: options.number('--cpu-percent', 0, { min: 0, max: 100 }),
-    connections: options.number('--connections', 512, { max: 3500 }),
-    workload: options.choice('--workload', ['set', 'get']),
-    layout: {
-      ...LAYOUT_DEFAULT,
-      via: options.choice('--via', ['master', 'other']),
-      ...(main === undefined ? {} : { main })
-    }
+    times,
+    seconds,
+    cpuPercent,
+    connections,
+    workload,
+    layout: { ...LAYOUT_DEFAULT, via, ...(main === undefined ? {} : { main }) }
   }
-  const words = options.words()
   if (words.some((word) => word !== 'http' && word !== 'redis'))
     throw new UsageError('overload takes the words http and redis')
   say(

@@ -1,5 +1,5 @@
 /** How nodes find and reach each other, with real processes in network namespaces. */
-import { Options } from '../../support/options.js'
+import { parseOptions } from '../../support/options.js'
 import { insideNamespace, ip } from '../../process/namespaces.js'
 import { runChecks } from '../checks.js'
 import { LAN_CHECKS } from './lan.js'
@@ -20,4 +20,4 @@ if (cannot !== undefined) {
   process.exit(0)
 }
 ip('link', 'set', 'lo', 'up')
-await runChecks(USAGE, () => ({ checks: CHECKS, names: new Options(process.argv.slice(2)).words() }))
+await runChecks(USAGE, () => ({ checks: CHECKS, names: parseOptions({}, { allowWords: true }).words }))

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Options, UsageError } from '../../support/options.js'
+import { option, parseOptions, UsageError } from '../../support/options.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { clientsIn, runClient } from './clients.js'
 import type { Client } from './clients.js'
@@ -93,10 +93,12 @@ async function main(all: boolean, words: readonly string[]): Promise<number> {
 }
 
 try {
-  const options = new Options(process.argv.slice(2))
-  const all = options.flag('--all')
-  if (options.flag('--install')) install(clientsIn(temporaryDirectory()))
-  process.exit(await main(all, options.words()))
+  const { all, words, ...given } = parseOptions(
+    { all: option.flag('--all'), install: option.flag('--install') },
+    { allowWords: true }
+  )
+  if (given.install) install(clientsIn(temporaryDirectory()))
+  process.exit(await main(all, words))
 } catch (error) {
   if (!(error instanceof UsageError)) throw error
   console.error(`${error.message}\n\n${USAGE}`)

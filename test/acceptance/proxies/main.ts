@@ -1,4 +1,4 @@
-import { Options, UsageError } from '../../support/options.js'
+import { parseOptions, UsageError } from '../../support/options.js'
 import { ask, eventually } from '../../process/processes.js'
 import { Load } from './load.js'
 import { Nodes } from './nodes.js'
@@ -73,7 +73,7 @@ async function main(kinds: readonly ProxyKind[]): Promise<number> {
 }
 
 try {
-  const words = new Options(process.argv.slice(2)).words()
+  const words = parseOptions({}, { allowWords: true }).words
   const unknown = words.find((word) => !PAGE_PROXIES.some(({ name }) => name === word))
   if (unknown !== undefined)
     throw new UsageError(`there is no ${unknown} on the page, but ${PAGE_PROXIES.map(({ name }) => name).join(', ')}`)

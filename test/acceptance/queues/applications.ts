@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { packagesOf } from '../fetched.js'
@@ -54,11 +54,10 @@ export async function runOnThreeNodes(
 ): Promise<never> {
   const usage = `npm run suite -- ${suite} [${Object.keys(checksAt([])).join('] [')}]
   --address HOST:PORT   uses this server, such as a Redis, which must be empty`
-  const options = new Options(process.argv.slice(2))
-  const address = options.text('--address')
+  const { address, words } = parseOptions({ address: option.text('--address') }, { allowWords: true })
   const [cluster] = await Promise.all([address === undefined ? Cluster.start(3, 4) : undefined, appsFolder()])
   const checks = checksAt(cluster?.urls.map((url) => new URL(url).host) ?? Array<string>(3).fill(address as string))
   if (cluster !== undefined)
     checks['nodes'] = ['no node has ended by itself', () => cluster.stop().then(() => 'all three ran to the end')]
-  return runChecks(usage, () => ({ checks, names: options.words() }))
+  return runChecks(usage, () => ({ checks, names: words }))
 }

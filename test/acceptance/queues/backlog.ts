@@ -4,6 +4,7 @@ import { loadBullMq } from './bullmq.js'
 import type { BullMq, Queue } from './bullmq.js'
 import { anonymousMib } from '../../process/memory-groups.js'
 import { each, temporaryDirectory } from '../../process/processes.js'
+import { option, parseOptions } from '../../support/options.js'
 import { runCheck } from '../checks.js'
 import { formatPercent, ratioOfSums } from '../../support/statistics.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
@@ -143,13 +144,13 @@ async function withBacklog(
 
 const USAGE = 'npm run suite -- queue-backlog [--backlog 1000000] [--rounds 20] [--jobs 3000] [--warm-up-jobs 10000]'
 
-await runCheck(USAGE, async (options, say) => {
-  const effort = {
-    rounds: options.number('--rounds', 20, { min: 2 }),
-    jobCount: options.number('--jobs', 3000),
-    warmUpJobCount: options.number('--warm-up-jobs', 10_000)
-  }
-  const backlogCount = options.number('--backlog', 1_000_000)
-  options.end()
+await runCheck(USAGE, async (say) => {
+  const { backlogCount, rounds, jobCount, warmUpJobCount } = parseOptions({
+    backlogCount: option.number('--backlog', 1_000_000),
+    rounds: option.number('--rounds', 20, { min: 2 }),
+    jobCount: option.number('--jobs', 3000),
+    warmUpJobCount: option.number('--warm-up-jobs', 10_000)
+  })
+  const effort = { rounds, jobCount, warmUpJobCount }
   return withBacklog(await loadBullMq(), backlogCount, effort, say)
 })

@@ -2,7 +2,7 @@
  * `npm run suite -- queue-failover`: BullMQ's jobs while the queue's master is killed again and again, here and in
  * Redis with Sentinel. Both get the same clients. The last line is `N passed, N failed`.
  */
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { expect } from '../../harness.js'
 import { each, eventually } from '../../process/processes.js'
 import { until } from '../../waiting.js'
@@ -122,8 +122,10 @@ async function runThroughKills(system: FailingSystem, jobCount: number, killCoun
 }
 
 await runChecks(USAGE, () => {
-  const options = new Options(process.argv.slice(2))
-  const [jobCount, killCount] = [options.number('--jobs', 100_000), options.number('--kills', 20)]
+  const { jobCount, killCount, words } = parseOptions(
+    { jobCount: option.number('--jobs', 100_000), killCount: option.number('--kills', 20) },
+    { allowWords: true }
+  )
   const on = (start: () => Promise<FailingSystem>, mayLose: boolean) => async () => {
     const system = await start()
     try {
@@ -139,6 +141,6 @@ await runChecks(USAGE, () => {
       gokeydb: [`GoKeyDB completes every job through ${killCount} kills`, on(startGrowingCluster, false)],
       redis: [`Redis with Sentinel, for comparison`, on(startRedisWithSentinel, true)]
     },
-    names: options.words()
+    names: words
   }
 })

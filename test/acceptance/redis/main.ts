@@ -2,7 +2,7 @@
  * `npm run suite -- redis`: Redis' own tests, real clients, libraries and tools, and the guide's examples, on the HTTP
  * ports of three real nodes. All parts share one cluster. The last line is `N passed, N failed`.
  */
-import { Options, UsageError } from '../../support/options.js'
+import { option, parseOptions, UsageError } from '../../support/options.js'
 import { Cluster } from '../store/cluster.js'
 import type { Check, Target } from './checks.js'
 import { CLIENT_CHECKS } from './clients.js'
@@ -26,7 +26,20 @@ const USAGE = `npm run suite -- redis [redis-tests] [pubsub-tests] [keyv] [sessi
 const PARTITION_COUNT = 4
 const CHECK_LIMIT_MS = 600_000
 
-function readChecks(options: Options, hasCluster: boolean): Check[] {
+function readChecks(): { address: string | undefined; checks: Check[] } {
+  const {
+    address,
+    words: names,
+    ...given
+  } = parseOptions(
+    {
+      address: option.text('--address'),
+      requests: option.number('--requests', 10_000),
+      kills: option.number('--kills', 3)
+    },
+    { allowWords: true }
+  )
+  const hasCluster = address === undefined
   const parts = new Map<string, readonly Check[]>([
     ['redis-tests', REDIS_TESTS],
     ['all-redis-tests', ALL_REDIS_TESTS],
@@ -36,23 +49,23 @@ function readChecks(options: Options, hasCluster: boolean): Check[] {
     ['clients', CLIENT_CHECKS],
     ['phpredis', [PHPREDIS_CHECK]],
     ['cli', CLI_CHECKS],
-    ['benchmark', [benchmarkCheck(options.number('--requests', 10_000))]],
+    ['benchmark', [benchmarkCheck(given.requests)]],
     ['limiters', LIMITER_CHECKS],
     ['locks', LOCK_CHECKS],
     ['guide', GUIDE_CHECKS],
     ['lost-watch', LOST_WATCH_CHECKS],
     ['scaling', [SCALING_CHECK]],
-    ['failover', [failoverCheck(options.number('--kills', 3))]]
+    ['failover', [failoverCheck(given.kills)]]
   ])
-  const names = options.words()
   const all = [...parts.keys()].filter(
     (name) => name !== 'all-redis-tests' && (hasCluster || !['phpredis', 'scaling', 'failover'].includes(name))
   )
-  return (names.length > 0 ? names : all).flatMap((name) => {
+  const checks = (names.length > 0 ? names : all).flatMap((name) => {
     const checks = parts.get(name)
     if (checks === undefined) throw new UsageError(`there is no part "${name}"`)
     return checks
   })
+  return { address, checks }
 }
 
 /** The master is node2, so that node1, which most clients use, has to forward, and survives the kills. */
@@ -88,9 +101,7 @@ async function passes({ claim, run }: Check, target: Target): Promise<boolean> {
 }
 
 try {
-  const options = new Options(process.argv.slice(2))
-  const address = options.text('--address')
-  const checks = readChecks(options, address === undefined)
+  const { address, checks } = readChecks()
   const target: Target =
     address === undefined ? await startCluster() : { cluster: undefined, addresses: [address, address, address] }
   const { cluster } = target

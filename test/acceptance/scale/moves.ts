@@ -4,7 +4,7 @@ import { findLost, writeKeys } from '../../support/all-keys.js'
 import { copyingSeconds } from './copying-time.js'
 import { CHECK_EVERY_MS, JoinedNodes } from '../../support/joined-nodes.js'
 import { Ledger } from '../../support/ledger.js'
-import type { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { nameOf, SteadyLoad } from '../../support/steady-load.js'
 import type { Phase } from '../../support/steady-load.js'
 
@@ -47,12 +47,13 @@ interface Timed {
  * of the cluster's maximum load.
  * @returns whether all targets were reached
  */
-export async function reportMoves(options: Options, say: (line: string) => void): Promise<boolean> {
-  const partitions = options.number('--partitions', 8)
-  const keyCount = options.number('--keys', 1_000_000)
-  const valueBytes = options.number('--value-bytes', 1024)
-  const rate = options.number('--rate', 0, { min: 0 }) // 0: half of the cluster's maximum rate
-  options.end()
+export async function reportMoves(say: (line: string) => void): Promise<boolean> {
+  const { partitions, keyCount, valueBytes, rate } = parseOptions({
+    partitions: option.number('--partitions', 8),
+    keyCount: option.number('--keys', 1_000_000),
+    valueBytes: option.number('--value-bytes', 1024),
+    rate: option.number('--rate', 0, { min: 0 }) // 0: half of the cluster's maximum rate
+  })
   const nodes = new JoinedNodes(partitions, {}, 'info')
   const ledger = new Ledger(keyCount, valueBytes)
   try {

@@ -4,7 +4,7 @@ import { JoinedNodes } from '../../support/joined-nodes.js'
 import { Ledger } from '../../support/ledger.js'
 import { VALUE_BYTES } from '../../support/requests.js'
 import { scaleTo } from './moves.js'
-import type { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { SteadyLoad } from '../../support/steady-load.js'
 import type { Phase } from '../../support/steady-load.js'
 
@@ -124,17 +124,16 @@ export async function measureScaling(options: ScalingOptions, say: (line: string
 }
 
 /** `npm run suite -- scale […]`: returns whether all targets were reached. */
-export async function reportScaling(options: Options, say: (line: string) => void): Promise<boolean> {
+export async function reportScaling(say: (line: string) => void): Promise<boolean> {
   const { nodes, keys, perSecond, secondsBefore, ratioMax, patienceSeconds } = scalingOptionsDefault
-  const chosen = {
-    nodes: options.number('--nodes', nodes),
-    keys: options.number('--keys', keys),
-    perSecond: options.number('--rate', perSecond),
-    secondsBefore: options.number('--seconds', secondsBefore),
-    ratioMax: options.number('--ratio', ratioMax, { fractions: true }),
-    patienceSeconds: options.number('--patience', patienceSeconds)
-  }
-  options.end()
+  const chosen = parseOptions({
+    nodes: option.number('--nodes', nodes),
+    keys: option.number('--keys', keys),
+    perSecond: option.number('--rate', perSecond),
+    secondsBefore: option.number('--seconds', secondsBefore),
+    ratioMax: option.number('--ratio', ratioMax, { fractions: true }),
+    patienceSeconds: option.number('--patience', patienceSeconds)
+  })
   const problems = await measureScaling(chosen, say)
   say(problems.length === 0 ? 'everything owed was reached' : `not reached:\n${problems.join('\n')}`)
   return problems.length === 0

@@ -1,4 +1,4 @@
-import { Options, UsageError } from '../../support/options.js'
+import { option, parseOptions, UsageError } from '../../support/options.js'
 import { restart } from './restarts.js'
 import { soak } from './soak.js'
 
@@ -7,10 +7,10 @@ npm run suite -- soak --restarts 150    two nodes, of which one is killed and re
   ends with the totals, and with 1 where a request failed twice, a write was lost or something grows`
 
 try {
-  const options = new Options(process.argv.slice(2))
-  const minutes = options.number('--minutes', 10)
-  const restarts = options.number('--restarts', 0)
-  options.end()
+  const { minutes, restarts } = parseOptions({
+    minutes: option.number('--minutes', 10),
+    restarts: option.number('--restarts', 0)
+  })
   const say = (line: string): void => {
     console.log(line)
   }

@@ -2,7 +2,7 @@
  * `npm run suite -- store`: tests the guarantees of transactions, locks, scans and watches on three real nodes that are
  * killed and scaled meanwhile. Each check has a cluster of its own. The last line is `N passed, N failed`.
  */
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { fenceFrozenHolder } from './frozen-holder.js'
@@ -16,21 +16,35 @@ const USAGE = `npm run suite -- store [increments] [lock] [scan] [watch] [idle-w
   idle-watches (Linux): --watches 10000  --connections 500  --partitions 16  --seconds 30`
 
 await runChecks(USAGE, () => {
-  const options = new Options(process.argv.slice(2))
-  const sizes = {
-    increments: options.number('--increments', 1000),
-    clients: options.number('--clients', 20),
-    kills: options.number('--kills', 5)
-  }
-  const ttlSeconds = options.number('--ttl', 3)
-  const keyCount = options.number('--keys', 1_000_000)
-  const interruptions = options.number('--interruptions', 10)
-  const idle = {
-    watches: options.number('--watches', 10_000),
-    connections: options.number('--connections', 500),
-    partitions: options.number('--partitions', 16),
-    seconds: options.number('--seconds', 30)
-  }
+  const {
+    ttlSeconds,
+    keyCount,
+    interruptions,
+    increments,
+    clients,
+    kills,
+    watches,
+    connections,
+    partitions,
+    seconds,
+    words
+  } = parseOptions(
+    {
+      ttlSeconds: option.number('--ttl', 3),
+      keyCount: option.number('--keys', 1_000_000),
+      interruptions: option.number('--interruptions', 10),
+      increments: option.number('--increments', 1000),
+      clients: option.number('--clients', 20),
+      kills: option.number('--kills', 5),
+      watches: option.number('--watches', 10_000),
+      connections: option.number('--connections', 500),
+      partitions: option.number('--partitions', 16),
+      seconds: option.number('--seconds', 30)
+    },
+    { allowWords: true }
+  )
+  const sizes = { increments, clients, kills }
+  const idle = { watches, connections, partitions, seconds }
   const checks: Record<string, Check> = {
     increments: ['increments count exactly once while masters are killed', () => countThroughKills(sizes)],
     lock: ['a lock holder that is frozen past its time cannot write', () => fenceFrozenHolder(ttlSeconds)],
@@ -38,5 +52,5 @@ await runChecks(USAGE, () => {
     watch: ['a watcher that is disconnected sees every change once', () => watchThroughInterruptions(interruptions)],
     'idle-watches': ['idle watches cost less than 100 MiB and next to no CPU', () => costOfIdleWatches(idle)]
   }
-  return { checks, names: options.words() }
+  return { checks, names: words }
 })

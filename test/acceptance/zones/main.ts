@@ -1,5 +1,5 @@
 /** `npm run suite -- zones`: the loss of a zone with real processes, and the figures of docs/how-to/zones.md. */
-import { Options } from '../../support/options.js'
+import { option, parseOptions } from '../../support/options.js'
 import { runChecks, type Check } from '../checks.js'
 import { costOfDistance } from './distance.js'
 import { loseZone } from './lost-zone.js'
@@ -8,12 +8,13 @@ const USAGE = `npm run suite -- zones [lost-zone] [distance]    without a name: 
   lost-zone: --screenshot FILE (needs chromium)    distance: --round-trips 2,20,150,600 (ms)`
 
 await runChecks(USAGE, () => {
-  const options = new Options(process.argv.slice(2))
-  const screenshot = options.text('--screenshot')
-  const roundTripsMs = options.numbers('--round-trips', [2, 20, 150, 600])
+  const { screenshot, roundTripsMs, words } = parseOptions(
+    { screenshot: option.text('--screenshot'), roundTripsMs: option.numbers('--round-trips', [2, 20, 150, 600]) },
+    { allowWords: true }
+  )
   const checks: Record<string, Check> = {
     'lost-zone': ['six nodes in three zones lose a zone under load', () => loseZone(screenshot)],
     distance: ['what the distance between zones costs, in the simulator', () => costOfDistance(roundTripsMs)]
   }
-  return { checks, names: options.words() }
+  return { checks, names: words }
 })
