@@ -51,7 +51,7 @@ storage:
   #   The memory that each node may use: at least 256MiB, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers
   #   and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's
   #   container (cgroup), or else unlimited.
-  # copies: false
+  # hold_replicas: false
   #   With false, the node is a member without replicas: it forwards requests to the cluster that it joins, stores
   #   nothing, has no peer port, and may vanish at any time. Default true.
 

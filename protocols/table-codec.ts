@@ -53,7 +53,7 @@ interface Field {
   readonly countMax?: number
   readonly absent?: Absence
   readonly zeroIsNone?: true
-  readonly newer?: 'refuse' | 'skip-item' | 'end-list'
+  readonly newer?: 'reject' | 'skip-item' | 'end-list'
 }
 
 interface Group {
@@ -246,7 +246,7 @@ function assemble(what: string, table: Table, found: ReadonlyMap<Field, unknown[
 function knownItems(what: string, { name, newer }: Field, items: unknown[]): unknown[] | undefined {
   const firstUnknown = items.indexOf(undefined)
   if (firstUnknown < 0) return items
-  if (newer === 'refuse') throw new DecodeError(`${what} with an unknown ${name}`)
+  if (newer === 'reject') throw new DecodeError(`${what} with an unknown ${name}`)
   if (newer === 'skip-item') return items.filter((item) => item !== undefined)
   return newer === 'end-list' ? items.slice(0, firstUnknown) : undefined
 }

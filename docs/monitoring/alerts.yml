@@ -29,9 +29,9 @@ groups:
           summary: Prometheus cannot scrape {{ $labels.instance }}.
           action: Start the node, and read the end of its log. If it runs, look at the target's error in Prometheus; status 401 means that the token has expired or was revoked.
 
-      # A new node is not ready until it has its replicas. GoKeyDBCopyingStalled covers that.
+      # A new node is not ready until it has its replicas. GoKeyDBReplicaTransferStalled covers that.
       - alert: GoKeyDBNodeNotReady
-        expr: gokeydb_ready == 0 unless gokeydb_copying == 1
+        expr: gokeydb_ready == 0 unless gokeydb_replica_transfer_active == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -74,8 +74,8 @@ groups:
           action: Run `gokeydb members` to see which, and open the peer port between them in both directions.
 
       # Only a few replicas are made at a time, so one node may wait as long as another one advances.
-      - alert: GoKeyDBCopyingStalled
-        expr: min by (job) (gokeydb_copying_idle_seconds and gokeydb_copying == 1) > 60
+      - alert: GoKeyDBReplicaTransferStalled
+        expr: min by (job) (gokeydb_replica_transfer_idle_seconds and gokeydb_replica_transfer_active == 1) > 60
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -126,7 +126,7 @@ groups:
           action: Run `gokeydb scrub`, which lists the keys. Set or delete each one, or take its value from a backup. See docs/how-to/data-corruption.md.
 
       # A replica that is outvoted is replaced without an operator, usually sooner.
-      - alert: GoKeyDBCopiesDiffer
+      - alert: GoKeyDBReplicasDiffer
         expr: gokeydb_differing_buckets > 0
         for: 15m
         labels: {severity: critical}
@@ -249,4 +249,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The TLS files of {{ $labels.instance }} have changed but cannot be used. The node serves the old certificate, and would not start again.
-          action: Read `tls.reloadProblem` in the node's `/status`, and correct the files.
+          action: Read `tls.reloadError` in the node's `/status`, and correct the files.

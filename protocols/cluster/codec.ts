@@ -13,7 +13,7 @@ import {
 } from './codecs.generated.js'
 import { CLUSTER_FRAME_SIZE_BYTES_MAX, CLUSTER_FRAME_SIZE_BYTES_TARGET } from './limits.js'
 import type { ClusterMap, ClusterMessage, Invite, MapCommand, MapEntry, SettingEdit } from './messages.js'
-import { editsProblem } from './rules.js'
+import { validateEdits } from './rules.js'
 
 const codec: FrameCodec<ClusterMessage> = {
   frameSizeBytesMax: CLUSTER_FRAME_SIZE_BYTES_MAX,
@@ -35,7 +35,7 @@ export const decodeClusterFrame = (payload: Uint8Array): ClusterMessage[] => dec
 /** Encodes the map as a record for the disk. */
 export const encodeClusterMap = (map: ClusterMap): Buffer => encode(clusterMapCodec, map)
 
-/** @throws {DecodeError} also if the map breaks a rule of `clusterMapProblem` */
+/** @throws {DecodeError} also if the map breaks a rule of `validateClusterMap` */
 export const decodeClusterMap = (record: Uint8Array): ClusterMap => decode(clusterMapCodec, record)
 
 /** Returns the payload of a `map` log entry with only a command. */
@@ -69,6 +69,6 @@ export function writeSettingEdits(writer: Writer, field: number, edits: readonly
 export function readSettingEdit(reader: Reader, into: SettingEdit[]): void {
   const edit = settingEditCodec.readFields(reader)
   if (edit !== undefined) into.push(edit)
-  const problem = editsProblem({ edits: into })
+  const problem = validateEdits({ edits: into })
   if (problem !== undefined) throw new DecodeError(problem)
 }

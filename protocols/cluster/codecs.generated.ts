@@ -2,13 +2,13 @@
 import {
   ACTIVITY_KEY_COUNT_MAX,
   ACTIVITY_LOAD_COUNT_MAX,
+  BOOTSTRAP_NEIGHBOUR_COUNT_MAX,
+  BOOTSTRAP_PROMISE_COUNT_MAX,
   BUCKET_HASHES_SIZE_BYTES_MAX,
   CLIENT_TEXT_SIZE_BYTES_MAX,
   CLUSTER_NAME_SIZE_BYTES_MAX,
   CONFIGURATION_SIZE_BYTES_MAX,
   FORWARD_MEMBER_COUNT_MAX,
-  FOUND_NEIGHBOUR_COUNT_MAX,
-  FOUND_PROMISE_COUNT_MAX,
   GROUP_MEMBER_COUNT_MAX,
   GROUP_VOTER_COUNT_MAX,
   INVITE_COUNT_MAX,
@@ -50,6 +50,11 @@ import type {
   ActivityRequest,
   AdmissionCommand,
   AdmitRequest,
+  BootstrapAccept,
+  BootstrapNeighbour,
+  BootstrapPromise,
+  BootstrapPropose,
+  BootstrapStatus,
   BucketLoad,
   ChangeOutcomeCode,
   ChangeRequest,
@@ -63,11 +68,7 @@ import type {
   CompareVote,
   CompareWanted,
   ConfiguredPlacement,
-  CopiesReply,
-  CopiesRequest,
-  CopyFaults,
-  Copying,
-  Doubled,
+  DuplicateIdentity,
   EncodedChangeReply,
   EncodedClusterMap,
   EncodedMapPartition,
@@ -76,15 +77,10 @@ import type {
   FindingState,
   Forward,
   ForwardableMessage,
-  FoundAccept,
-  FoundNeighbour,
-  FoundPromise,
-  FoundPropose,
-  FoundStatus,
   FreeSpace,
-  GroupCopy,
   GroupPlacement,
   GroupRecovery,
+  GroupReplica,
   Hello,
   HotKey,
   Invite,
@@ -135,9 +131,13 @@ import type {
   PlanStepKind,
   PlanView,
   RecoveredGroup,
-  RefusalCode,
-  Refuse,
+  Rejection,
+  RejectionCode,
   RelayedMember,
+  ReplicaFaults,
+  ReplicaTransfer,
+  ReplicasReply,
+  ReplicasRequest,
   ReportedMaster,
   RouteReport,
   ScalePlan,
@@ -170,18 +170,18 @@ import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../kv/limits.js'
 import { FORMATS } from '../formats.js'
 import { LINEAGE_MARK_COUNT_MAX, LINEAGE_MARK_MAX } from '../types/index.js'
 import { MULTIADDR_COUNT_MAX } from '../limits.js'
+import { bool, bytes, checked, converted, enumeration, message, oneof, text, uint, unwrapped } from '../table-codec.js'
 import {
-  additionProblem,
   changeReplyConversion,
   clusterMapConversion,
-  editsProblem,
-  groupPlacementProblem,
-  placementProblem,
-  revocationProblem
+  validateEdits,
+  validateGroupPlacement,
+  validatePlacement,
+  validateTokenAddition,
+  validateTokenRevocation
 } from './rules.js'
-import { bool, bytes, checked, converted, enumeration, message, oneof, text, uint, unwrapped } from '../table-codec.js'
 import { clockReadingCodec } from '../membership/codecs.generated.js'
-import { clusterMapProblem } from './map-problem.js'
+import { validateClusterMap } from './map-problem.js'
 
 export const inviteCertificateCodec = message<InviteCertificate>('invite certificate', {
   fields: [
@@ -224,21 +224,21 @@ export const helloCodec = message<Hello>('hello', {
       countMax: LINEAGE_MARK_COUNT_MAX
     },
     { number: 13, name: 'knownClusterVersion', codec: uint(), absent: 'omitted' },
-    { number: 14, name: 'askedMs', codec: uint(), absent: 'omitted' },
+    { number: 14, name: 'requestedMs', codec: uint(), absent: 'omitted' },
     { number: 15, name: 'invite', codec: inviteProofCodec, absent: 'omitted' },
     { number: 20, name: 'expected', codec: uint(), absent: 'omitted' },
-    { number: 24, name: 'hasNoCopies', codec: bool, absent: 'omitted', zeroIsNone: true },
+    { number: 24, name: 'hasNoReplicas', codec: bool, absent: 'omitted', zeroIsNone: true },
     { number: 25, name: 'memberCount', codec: uint({ max: MAP_MEMBER_COUNT_MAX }), absent: 'omitted' },
     { number: 30, name: 'zone', codec: text(FORMATS.ZoneName), absent: 'omitted' },
     { number: 31, name: 'preferredZone', codec: text(FORMATS.ZoneName), absent: 'omitted' }
   ]
 })
 
-export const refusalCodeCodec = enumeration<RefusalCode>({
+export const rejectionCodeCodec = enumeration<RejectionCode>({
   version: 1,
   foreign_cluster: 2,
   configuration_differs: 3,
-  founding_refused: 4,
+  bootstrap_rejected: 4,
   name_taken: 5,
   disk_rolled_back: 6,
   cluster_full: 7,
@@ -246,22 +246,22 @@ export const refusalCodeCodec = enumeration<RefusalCode>({
   outdated: 9,
   placement_impossible: 10,
   identity_in_use: 11,
-  founding_withdrawn: 12,
+  bootstrap_withdrawn: 12,
   not_invited: 13,
   revoked: 14
 })
 
-export const refuseCodec = message<Refuse>('refuse', {
+export const rejectionCodec = message<Rejection>('rejection', {
   fields: [
-    { number: 1, name: 'code', codec: refusalCodeCodec },
+    { number: 1, name: 'code', codec: rejectionCodeCodec },
     { number: 2, name: 'reason', codec: text(FORMATS.Reason) },
     { number: 3, name: 'clusterId', codec: text(FORMATS.ClusterId), absent: 'undefined' },
     { number: 4, name: 'mark', codec: uint(), absent: 'omitted' }
   ]
 })
 
-export const foundProposeCodec = message<FoundPropose>('found propose', {
-  kind: 'found-propose',
+export const bootstrapProposeCodec = message<BootstrapPropose>('bootstrap propose', {
+  kind: 'bootstrap-propose',
   fields: [
     { number: 1, name: 'clusterId', codec: text(FORMATS.ClusterId) },
     { number: 2, name: 'configuration', codec: text({ max: CONFIGURATION_SIZE_BYTES_MAX }) },
@@ -269,8 +269,8 @@ export const foundProposeCodec = message<FoundPropose>('found propose', {
   ]
 })
 
-export const foundAcceptCodec = message<FoundAccept>('found accept', {
-  kind: 'found-accept',
+export const bootstrapAcceptCodec = message<BootstrapAccept>('bootstrap accept', {
+  kind: 'bootstrap-accept',
   fields: [{ number: 1, name: 'clusterId', codec: text(FORMATS.ClusterId) }]
 })
 
@@ -372,7 +372,7 @@ export const clusterShapeCodec = message<ClusterShape>('cluster shape', {
 export const scalePlanCodec = message<ScalePlan>('scale plan', {
   fields: [
     { number: 1, name: 'epoch', codec: uint() },
-    { number: 2, name: 'state', codec: scalePlanStateCodec, newer: 'refuse' },
+    { number: 2, name: 'state', codec: scalePlanStateCodec, newer: 'reject' },
     { number: 3, name: 'from', codec: clusterShapeCodec },
     { number: 4, name: 'to', codec: clusterShapeCodec },
     { number: 5, name: 'stepCount', codec: uint() },
@@ -384,7 +384,7 @@ export const scalePlanCodec = message<ScalePlan>('scale plan', {
 
 export const settingNameCodec = enumeration<SettingName>({ partitions: 1, placement: 2 })
 
-export const settingSourceCodec = enumeration<SettingSource>({ founding: 1, file: 2, command: 3, unknown: 4 })
+export const settingSourceCodec = enumeration<SettingSource>({ bootstrap: 1, file: 2, command: 3, unknown: 4 })
 
 export const settingStateCodec = enumeration<SettingState>({ waiting: 1, accepted: 2, cancelled: 3, overruled: 4 })
 
@@ -433,7 +433,7 @@ export const mapInviteCodec = message<MapInvite>('map invite', {
   fields: [
     { number: 1, name: 'key', codec: text(FORMATS.PeerId) },
     { number: 2, name: 'expiresAtMs', codec: uint() },
-    { number: 3, name: 'state', codec: mapInviteStateCodec, newer: 'refuse' }
+    { number: 3, name: 'state', codec: mapInviteStateCodec, newer: 'reject' }
   ]
 })
 
@@ -478,7 +478,7 @@ export const clusterMapCodec = checked(
         },
         { number: 9, name: 'memberIdMax', codec: uint(FORMATS.MemberId), absent: 'undefined', zeroIsNone: true },
         { number: 10, name: 'partitionIdMax', codec: uint(FORMATS.PartitionId), absent: 'undefined' },
-        { number: 11, name: 'foundingPartitionCount', codec: uint(), absent: 'undefined' },
+        { number: 11, name: 'initialPartitionCount', codec: uint(), absent: 'undefined' },
         { number: 12, name: 'plan', codec: scalePlanCodec, absent: 'undefined' },
         {
           number: 13,
@@ -504,7 +504,7 @@ export const clusterMapCodec = checked(
     }),
     clusterMapConversion
   ),
-  clusterMapProblem
+  validateClusterMap
 )
 
 export const admitRequestCodec = message<AdmitRequest>('admit request', {
@@ -602,10 +602,10 @@ export const groupPlacementCodec = checked(
       }
     ]
   }),
-  groupPlacementProblem
+  validateGroupPlacement
 )
 
-export const copyFaultsCodec = message<CopyFaults>('copy faults', {
+export const replicaFaultsCodec = message<ReplicaFaults>('replica faults', {
   fields: [
     {
       number: 1,
@@ -645,7 +645,7 @@ export const placementReportCodec = message<PlacementReport>('placement report',
       countMax: PLACEMENTS_PER_REPORT_MAX
     },
     { number: 2, name: 'diskHangsMs', codec: uint(), absent: 'omitted', zeroIsNone: true },
-    { number: 3, name: 'faults', codec: copyFaultsCodec, absent: 'omitted' }
+    { number: 3, name: 'faults', codec: replicaFaultsCodec, absent: 'omitted' }
   ]
 })
 
@@ -718,7 +718,7 @@ export const configuredPlacementCodec = checked(
       { number: 3, name: 'groups', codec: nameGroupCodec, list: 'repeated', countMax: MAP_GROUP_COUNT_MAX }
     ]
   }),
-  placementProblem
+  validatePlacement
 )
 
 export const mapScalingCodec = message<MapScaling>('map scaling', {
@@ -802,7 +802,7 @@ export const mapAddTokenCodec = checked(
       { number: 2, name: 'epoch', codec: uint() }
     ]
   }),
-  additionProblem
+  validateTokenAddition
 )
 
 export const mapRevokeTokenCodec = checked(
@@ -813,7 +813,7 @@ export const mapRevokeTokenCodec = checked(
       { number: 2, name: 'hash', codec: text({ max: TOKEN_HASH_LENGTH }) }
     ]
   }),
-  revocationProblem
+  validateTokenRevocation
 )
 
 export const mapAddInviteCodec = message<MapAddInvite>('map add invite', {
@@ -889,12 +889,12 @@ export const changeRequestCodec = message<ChangeRequest>('change request', {
   kind: 'change-request',
   fields: [
     { number: 1, name: 'id', codec: uint() },
-    { number: 2, name: 'command', codec: mapCommandCodec, newer: 'refuse' },
+    { number: 2, name: 'command', codec: mapCommandCodec, newer: 'reject' },
     { number: 3, name: 'revokedEpoch', codec: uint(), absent: 'omitted', zeroIsNone: true }
   ]
 })
 
-export const changeOutcomeCodeCodec = enumeration<ChangeOutcomeCode>({ done: 1, not_coordinator: 2, refused: 3 })
+export const changeOutcomeCodeCodec = enumeration<ChangeOutcomeCode>({ done: 1, not_coordinator: 2, rejected: 3 })
 
 export const changeReplyCodec = converted(
   message<EncodedChangeReply>('change reply', {
@@ -902,7 +902,7 @@ export const changeReplyCodec = converted(
     fields: [
       { number: 1, name: 'id', codec: uint() },
       { number: 2, name: 'outcome', codec: changeOutcomeCodeCodec },
-      { number: 3, name: 'refusal', codec: refuseCodec, absent: 'omitted' }
+      { number: 3, name: 'rejection', codec: rejectionCodec, absent: 'omitted' }
     ]
   }),
   changeReplyConversion
@@ -913,7 +913,7 @@ export const planRequestCodec = message<PlanRequest>('plan request', {
   fields: [
     { number: 1, name: 'id', codec: uint() },
     { number: 2, name: 'partitionCount', codec: uint(FORMATS.PartitionCount), zeroIsNone: true },
-    { number: 3, name: 'isNewcomer', codec: bool, absent: 'omitted', zeroIsNone: true }
+    { number: 3, name: 'isJoining', codec: bool, absent: 'omitted', zeroIsNone: true }
   ]
 })
 
@@ -1018,8 +1018,8 @@ export const welcomeCodec = message<Welcome>('welcome', {
   fields: [{ number: 1, name: 'clock', codec: clockReadingCodec, absent: 'omitted' }]
 })
 
-export const doubledCodec = message<Doubled>('doubled', {
-  kind: 'doubled',
+export const duplicateIdentityCodec = message<DuplicateIdentity>('duplicate identity', {
+  kind: 'duplicate-identity',
   fields: [{ number: 1, name: 'multiaddr', codec: text(FORMATS.Multiaddr) }]
 })
 
@@ -1033,12 +1033,12 @@ export const markCodec = message<Mark>('mark', {
   ]
 })
 
-export const copiesRequestCodec = message<CopiesRequest>('copies request', {
-  kind: 'copies-request',
+export const replicasRequestCodec = message<ReplicasRequest>('replicas request', {
+  kind: 'replicas-request',
   fields: [{ number: 1, name: 'id', codec: uint() }]
 })
 
-export const groupCopyCodec = message<GroupCopy>('group copy', {
+export const groupReplicaCodec = message<GroupReplica>('group replica', {
   groups: [{ ...FORMATS.BucketRange, name: 'range', absent: 'undefined' }],
   fields: [
     { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
@@ -1062,11 +1062,11 @@ export const groupCopyCodec = message<GroupCopy>('group copy', {
   ]
 })
 
-export const copiesReplyCodec = message<CopiesReply>('copies reply', {
-  kind: 'copies-reply',
+export const replicasReplyCodec = message<ReplicasReply>('replicas reply', {
+  kind: 'replicas-reply',
   fields: [
     { number: 1, name: 'id', codec: uint() },
-    { number: 2, name: 'copies', codec: groupCopyCodec, list: 'repeated', countMax: PLACEMENTS_PER_REPORT_MAX },
+    { number: 2, name: 'replicas', codec: groupReplicaCodec, list: 'repeated', countMax: PLACEMENTS_PER_REPORT_MAX },
     { number: 3, name: 'epoch', codec: uint() }
   ]
 })
@@ -1108,7 +1108,7 @@ export const reportedMasterCodec = message<ReportedMaster>('reported master', {
   ]
 })
 
-export const copyingCodec = message<Copying>('copying', {
+export const replicaTransferCodec = message<ReplicaTransfer>('replica transfer', {
   fields: [
     { number: 1, name: 'done', codec: uint() },
     { number: 2, name: 'total', codec: uint() },
@@ -1156,8 +1156,8 @@ export const surveyReplyCodec = message<SurveyReply>('survey reply', {
       absent: 'zero'
     },
     { number: 10, group: 'condition', name: 'isNew', codec: bool, absent: 'omitted', zeroIsNone: true },
-    { number: 11, group: 'condition', name: 'copying', codec: copyingCodec, absent: 'omitted' },
-    { number: 12, group: 'condition', name: 'faults', codec: copyFaultsCodec, absent: 'omitted' },
+    { number: 11, group: 'condition', name: 'replicaTransfer', codec: replicaTransferCodec, absent: 'omitted' },
+    { number: 12, group: 'condition', name: 'faults', codec: replicaFaultsCodec, absent: 'omitted' },
     { number: 13, group: 'condition', name: 'scrub', codec: scrubSummaryCodec, absent: 'omitted' },
     { number: 14, group: 'condition', name: 'isStopping', codec: bool, absent: 'omitted', zeroIsNone: true }
   ]
@@ -1191,7 +1191,7 @@ export const fileSettingsCodec = checked(
       }
     ]
   }),
-  editsProblem
+  validateEdits
 )
 
 export const settingsRequestCodec = message<SettingsRequest>('settings request', {
@@ -1207,7 +1207,7 @@ export const settingsReplyCodec = message<SettingsReply>('settings reply', {
   fields: [
     { number: 1, name: 'id', codec: uint() },
     { number: 2, name: 'epoch', codec: uint() },
-    { number: 3, name: 'refusal', codec: text(FORMATS.Reason) },
+    { number: 3, name: 'rejection', codec: text(FORMATS.Reason) },
     {
       number: 4,
       name: 'requests',
@@ -1325,7 +1325,7 @@ export const compareWantedCodec = message<CompareWanted>('compare wanted', {
     { number: 2, group: 'range', name: 'first', codec: uint(FORMATS.Bucket) },
     { number: 3, group: 'range', name: 'last', codec: uint(FORMATS.Bucket) },
     { number: 4, name: 'appliedIndex', codec: uint() },
-    { number: 5, name: 'isHurried', codec: bool, absent: 'zero' }
+    { number: 5, name: 'isExpedited', codec: bool, absent: 'zero' }
   ]
 })
 
@@ -1499,8 +1499,8 @@ export const forwardableMessageCodec = oneof<ForwardableMessage>('forwardable me
   { number: 10, kind: 'change-reply', codec: changeReplyCodec },
   { number: 11, kind: 'plan-request', codec: planRequestCodec },
   { number: 12, kind: 'plan-reply', codec: planReplyCodec },
-  { number: 18, kind: 'copies-request', codec: copiesRequestCodec },
-  { number: 19, kind: 'copies-reply', codec: copiesReplyCodec },
+  { number: 18, kind: 'replicas-request', codec: replicasRequestCodec },
+  { number: 19, kind: 'replicas-reply', codec: replicasReplyCodec },
   { number: 20, kind: 'survey-request', codec: surveyRequestCodec },
   { number: 21, kind: 'survey-reply', codec: surveyReplyCodec },
   { number: 22, kind: 'settings-request', codec: settingsRequestCodec },
@@ -1538,47 +1538,53 @@ export const forwardCodec = message<Forward>('forward', {
   ]
 })
 
-export const foundPromiseCodec = message<FoundPromise>('found promise', {
+export const bootstrapPromiseCodec = message<BootstrapPromise>('bootstrap promise', {
   fields: [
     { number: 1, name: 'proposer', codec: text(FORMATS.PeerId) },
     { number: 2, name: 'round', codec: uint() }
   ]
 })
 
-export const foundNeighbourCodec = message<FoundNeighbour>('found neighbour', {
+export const bootstrapNeighbourCodec = message<BootstrapNeighbour>('bootstrap neighbour', {
   fields: [
     { number: 1, name: 'peer', codec: text(FORMATS.PeerId) },
     { number: 2, name: 'multiaddrs', codec: text(FORMATS.Multiaddr), list: 'repeated', countMax: MULTIADDR_COUNT_MAX }
   ]
 })
 
-export const foundStatusCodec = message<FoundStatus>('found status', {
-  kind: 'found-status',
+export const bootstrapStatusCodec = message<BootstrapStatus>('bootstrap status', {
+  kind: 'bootstrap-status',
   fields: [
     { number: 1, name: 'configuration', codec: text(FORMATS.Reason) },
-    { number: 2, name: 'obstacle', codec: text(FORMATS.Reason) },
+    { number: 2, name: 'blocker', codec: text(FORMATS.Reason) },
     { number: 3, name: 'round', codec: uint() },
     { number: 4, name: 'proposal', codec: clusterMapCodec, absent: 'undefined' },
     { number: 5, name: 'promised', codec: text(FORMATS.ClusterId), absent: 'undefined' },
-    { number: 6, name: 'promises', codec: foundPromiseCodec, list: 'repeated', countMax: FOUND_PROMISE_COUNT_MAX },
+    {
+      number: 6,
+      name: 'promises',
+      codec: bootstrapPromiseCodec,
+      list: 'repeated',
+      countMax: BOOTSTRAP_PROMISE_COUNT_MAX
+    },
     { number: 7, name: 'isStranded', codec: bool },
     { number: 8, name: 'isCandidate', codec: bool },
     { number: 9, name: 'favourite', codec: text(FORMATS.PeerId), absent: 'undefined' },
     {
       number: 10,
       name: 'neighbours',
-      codec: foundNeighbourCodec,
+      codec: bootstrapNeighbourCodec,
       list: 'repeated',
-      countMax: FOUND_NEIGHBOUR_COUNT_MAX
+      countMax: BOOTSTRAP_NEIGHBOUR_COUNT_MAX
     }
   ]
 })
 
 export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 1, kind: 'hello', codec: helloCodec },
-  { number: 2, kind: 'refuse', codec: refuseCodec },
-  { number: 3, kind: 'found-propose', codec: foundProposeCodec },
-  { number: 4, kind: 'found-accept', codec: foundAcceptCodec },
+  { number: 2, kind: 'refuse', codec: rejectionCodec },
+  { number: 3, kind: 'bootstrap-propose', codec: bootstrapProposeCodec },
+  { number: 4, kind: 'bootstrap-accept', codec: bootstrapAcceptCodec },
   { number: 5, kind: 'map-request', codec: mapRequestCodec },
   { number: 6, kind: 'map', codec: clusterMapCodec, name: 'map' },
   { number: 7, kind: 'admit-request', codec: admitRequestCodec },
@@ -1589,11 +1595,11 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 12, kind: 'plan-reply', codec: planReplyCodec },
   { number: 13, kind: 'map-changes', codec: mapChangesCodec },
   { number: 14, kind: 'welcome', codec: welcomeCodec },
-  { number: 15, kind: 'doubled', codec: doubledCodec },
+  { number: 15, kind: 'duplicate-identity', codec: duplicateIdentityCodec },
   { number: 16, kind: 'mark', codec: markCodec },
   { number: 17, kind: 'forward', codec: forwardCodec },
-  { number: 18, kind: 'copies-request', codec: copiesRequestCodec },
-  { number: 19, kind: 'copies-reply', codec: copiesReplyCodec },
+  { number: 18, kind: 'replicas-request', codec: replicasRequestCodec },
+  { number: 19, kind: 'replicas-reply', codec: replicasReplyCodec },
   { number: 20, kind: 'survey-request', codec: surveyRequestCodec },
   { number: 21, kind: 'survey-reply', codec: surveyReplyCodec },
   { number: 22, kind: 'settings-request', codec: settingsRequestCodec },
@@ -1612,7 +1618,7 @@ export const clusterMessageCodec = oneof<ClusterMessage>('cluster message', [
   { number: 72, kind: 'clients-request', codec: clientsRequestCodec },
   { number: 73, kind: 'clients-reply', codec: clientsReplyCodec },
   { number: 40, kind: 'route-report', codec: routeReportCodec },
-  { number: 30, kind: 'found-status', codec: foundStatusCodec },
+  { number: 30, kind: 'bootstrap-status', codec: bootstrapStatusCodec },
   { number: 41, kind: 'sightings', codec: sightingsCodec }
 ])
 

@@ -1,6 +1,6 @@
 export * from './codec.js'
 export * from './invites.js'
 export * from './limits.js'
-export { clusterMapProblem } from './map-problem.js'
+export { validateClusterMap } from './map-problem.js'
 export type * from './messages.js'
 export { isTokenName, tokenProblem } from './rules.js'

@@ -18,12 +18,12 @@ export const MAP_MEMBER_COUNT_MAX = 512
 /** The most nodes that `--expect` can wait for, and the most members of the first map that they bootstrap. */
 export const EXPECTED_NODE_COUNT_MAX = 100
 /** The most bootstrap promises that a node holds at once. Each one after the first needs the loss of a proposer. */
-export const FOUND_PROMISE_COUNT_MAX = 16
+export const BOOTSTRAP_PROMISE_COUNT_MAX = 16
 /**
  * The most peers that a node advertises while it waits to bootstrap. It picks the lowest peer ids, so all nodes
  * converge on the same few.
  */
-export const FOUND_NEIGHBOUR_COUNT_MAX = 16
+export const BOOTSTRAP_NEIGHBOUR_COUNT_MAX = 16
 /**
  * Voters of the system partition, the Raft group that replicates the map. Five tolerate two failures; more would only
  * slow its writes.

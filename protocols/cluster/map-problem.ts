@@ -29,7 +29,7 @@ import type { ClusterMap, ClusterShape, MapAdmission, MapMember, MapPartition } 
  * - A partition is merged only while a plan runs or is being cancelled, and only into its left neighbour. The two have
  *   the same size, and their replicas are on the same members.
  */
-export function clusterMapProblem(map: ClusterMap): string | undefined {
+export function validateClusterMap(map: ClusterMap): string | undefined {
   const { members, memberIdMax, systemVoters, systemInitialVoters, replicaCount, partitions } = map
   if (map.epoch < 1) return 'the epoch of a cluster map is at least 1'
   if (map.clusterVersion !== undefined && map.clusterVersion < 2)
@@ -70,15 +70,15 @@ export function clusterMapProblem(map: ClusterMap): string | undefined {
 function bucketRangesProblem({
   partitions,
   partitionIdMax,
-  foundingPartitionCount,
+  initialPartitionCount,
   plan
 }: ClusterMap): string | undefined {
   const count = partitions.length
   if (count < 1 || count > MAP_PARTITION_COUNT_MAX) return `a cluster cannot have ${count} partitions`
-  if (!isPartitionCount(foundingPartitionCount))
-    return `a cluster cannot be bootstrapped with ${foundingPartitionCount} partitions`
-  if (partitionIdMax < foundingPartitionCount - 1)
-    return `the cluster was bootstrapped with ${foundingPartitionCount} partitions, but ${partitionIdMax} is the highest id assigned so far`
+  if (!isPartitionCount(initialPartitionCount))
+    return `a cluster cannot be bootstrapped with ${initialPartitionCount} partitions`
+  if (partitionIdMax < initialPartitionCount - 1)
+    return `the cluster was bootstrapped with ${initialPartitionCount} partitions, but ${partitionIdMax} is the highest id assigned so far`
   if (partitionIdMax === SYSTEM_PARTITION) return 'another partition has the id of the system partition'
   const ids = new Set<PartitionId>()
   let next = 0

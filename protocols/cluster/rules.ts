@@ -32,13 +32,13 @@ import type {
 
 const hasRepeats = (list: readonly unknown[]): boolean => new Set(list).size < list.length
 
-export const groupPlacementProblem = ({ voters, learners }: GroupPlacement): string | undefined =>
+export const validateGroupPlacement = ({ voters, learners }: GroupPlacement): string | undefined =>
   hasRepeats([...voters, ...learners]) ? 'a group that lists a member twice' : undefined
 
-export const editsProblem = ({ edits }: Pick<FileSettings, 'edits'>): string | undefined =>
+export const validateEdits = ({ edits }: Pick<FileSettings, 'edits'>): string | undefined =>
   hasRepeats(edits.map(({ setting }) => setting)) ? 'two edits of the same setting' : undefined
 
-export function placementProblem({ replicaCount, names, groups }: ConfiguredPlacement): string | undefined {
+export function validatePlacement({ replicaCount, names, groups }: ConfiguredPlacement): string | undefined {
   if (hasRepeats(names)) return 'a placement that names a node twice'
   return (
     groupsProblem(replicaCount, groups, 'a placement') ??
@@ -96,13 +96,13 @@ export function tokenProblem({
     return patterns.length + databases.length > 0
       ? ['admin', 'may do everything, so it cannot be limited by read, write or db']
       : undefined
-  if (patterns.length === 0) return ['rights', 'are absent; give read, write or admin']
+  if (patterns.length === 0) return ['permissions', 'are absent; give read, write or admin']
   if (
     patterns.length > TOKEN_PATTERN_COUNT_MAX ||
     Buffer.byteLength(patterns.join('')) > TOKEN_PATTERNS_SIZE_BYTES_MAX
   ) {
     return [
-      'rights',
+      'permissions',
       `may have ${TOKEN_PATTERN_COUNT_MAX} keys and prefixes with ${TOKEN_PATTERNS_SIZE_BYTES_MAX} bytes in all; use shorter prefixes`
     ]
   }
@@ -118,19 +118,23 @@ export function tokenProblem({
 }
 
 /** Returns an error message if the token name or hash is invalid, and otherwise undefined. */
-export const revocationProblem = ({ name, hash }: Pick<MapToken, 'name' | 'hash'>): string | undefined =>
+export const validateTokenRevocation = ({ name, hash }: Pick<MapToken, 'name' | 'hash'>): string | undefined =>
   TOKEN_NAME.test(name) && TOKEN_HASH.test(hash) ? undefined : 'a revocation with an invalid name or hash'
 
-export const additionProblem = ({ token }: MapAddToken): string | undefined => tokenProblem(token)?.join(' ')
+export const validateTokenAddition = ({ token }: MapAddToken): string | undefined => tokenProblem(token)?.join(' ')
 
 export const changeReplyConversion: Conversion<ChangeReply, EncodedChangeReply> = {
   toEncoded: ({ outcome, ...rest }) =>
-    outcome.kind === 'refused'
-      ? { ...rest, outcome: 'refused', refusal: { code: outcome.code, reason: outcome.reason, clusterId: undefined } }
+    outcome.kind === 'rejected'
+      ? {
+          ...rest,
+          outcome: 'rejected',
+          rejection: { code: outcome.code, reason: outcome.reason, clusterId: undefined }
+        }
       : { ...rest, outcome: outcome.kind === 'done' ? 'done' : 'not_coordinator' },
-  fromEncoded: ({ outcome, refusal, ...rest }) =>
-    outcome === 'refused'
-      ? refusal && { ...rest, outcome: { kind: 'refused', code: refusal.code, reason: refusal.reason } }
+  fromEncoded: ({ outcome, rejection, ...rest }) =>
+    outcome === 'rejected'
+      ? rejection && { ...rest, outcome: { kind: 'rejected', code: rejection.code, reason: rejection.reason } }
       : { ...rest, outcome: { kind: outcome === 'done' ? 'done' : 'not-coordinator' } }
 }
 
@@ -149,7 +153,7 @@ export const clusterMapConversion: Conversion<ClusterMap, EncodedClusterMap> = {
       bucketCount: unless(BUCKET_COUNT / partitions.length, range.last - range.first + 1)
     })),
     partitionIdMax: unless(partitions.length - 1, map.partitionIdMax),
-    foundingPartitionCount: unless(partitions.length, map.foundingPartitionCount)
+    initialPartitionCount: unless(partitions.length, map.initialPartitionCount)
   }),
   fromEncoded: (map) => ({
     ...map,
@@ -158,7 +162,7 @@ export const clusterMapConversion: Conversion<ClusterMap, EncodedClusterMap> = {
     systemInitialVoters: map.systemInitialVoters ?? map.systemVoters,
     memberIdMax: map.memberIdMax ?? toMemberId(Math.max(1, ...map.members.map(({ id }) => id))),
     partitionIdMax: map.partitionIdMax ?? partitionFrom(Math.max(0, map.partitions.length - 1)),
-    foundingPartitionCount: map.foundingPartitionCount ?? map.partitions.length
+    initialPartitionCount: map.initialPartitionCount ?? map.partitions.length
   })
 }
 

@@ -69,13 +69,13 @@ export interface Hello {
   /** The highest cluster version that the sender knows. Absent if that is 1. */
   readonly knownClusterVersion?: number
   /** The sender's monotonic time. It asks for the receiver's clock, which comes with its `welcome`. */
-  readonly askedMs?: number
+  readonly requestedMs?: number
   /** Present if the sender has joined with an invite, or wants to. */
   readonly invite?: InviteProof
-  /** Present while the sender waits to found a cluster of this many nodes. It then sends `FoundStatus`. */
+  /** Present while the sender waits to found a cluster of this many nodes. It then sends `BootstrapStatus`. */
   readonly expected?: number
   /** Set by a member without copies. No map and no gossip lists it: it is a member for as long as it is connected. */
-  readonly hasNoCopies?: true
+  readonly hasNoReplicas?: true
   /** How many members the map of the sender has, for reports. Absent if the receiver is one of them. */
   readonly memberCount?: number
   /** As in `MapMember`. */
@@ -92,7 +92,7 @@ export interface Hello {
  * Why a node refuses a peer, or a change that the peer requested. The connection stays open long enough for the peer to
  * read the reason.
  */
-export type RefusalCode =
+export type RejectionCode =
   /** One of the two nodes does not know the cluster version of the other's cluster. */
   | 'version'
   /** The peer belongs to another cluster. */
@@ -100,7 +100,7 @@ export type RefusalCode =
   /** The `cluster` section of the peer's configuration differs. */
   | 'configuration_differs'
   /** The sender has accepted the id of another cluster, or takes no part in founding a cluster. */
-  | 'founding_refused'
+  | 'bootstrap_rejected'
   /** The peer's name is bound to another peer id. */
   | 'name_taken'
   /** The peer's disk no longer contains writes that the peer has announced as durable. */
@@ -119,14 +119,14 @@ export type RefusalCode =
    * The peer accepted a proposed cluster id, but that cluster will never be founded: the proposer now belongs to
    * another cluster.
    */
-  | 'founding_withdrawn'
+  | 'bootstrap_withdrawn'
   /** The cluster admits only invited nodes, and the peer is no member and has no valid invite. */
   | 'not_invited'
   /** An operator has shut the peer out. */
   | 'revoked'
 
-export interface Refuse {
-  readonly code: RefusalCode
+export interface Rejection {
+  readonly code: RejectionCode
   readonly reason: string
   /** Undefined if the sender belongs to no cluster yet. */
   readonly clusterId: ClusterId | undefined
@@ -142,8 +142,8 @@ export interface Refuse {
  * When a cluster is founded, the first-listed node of the configuration file asks the other nodes of the file to accept
  * its new cluster id. Normally, the sender founds the cluster once a majority of the other nodes has accepted.
  */
-export interface FoundPropose {
-  readonly kind: 'found-propose'
+export interface BootstrapPropose {
+  readonly kind: 'bootstrap-propose'
   readonly clusterId: ClusterId
   readonly configuration: string
   /**
@@ -153,8 +153,8 @@ export interface FoundPropose {
   readonly supersedes: ClusterId | undefined
 }
 
-export interface FoundAccept {
-  readonly kind: 'found-accept'
+export interface BootstrapAccept {
+  readonly kind: 'bootstrap-accept'
   readonly clusterId: ClusterId
 }
 
@@ -317,7 +317,7 @@ export type SettingName =
   | 'placement'
 
 export type SettingSource =
-  | 'founding'
+  | 'bootstrap'
   | 'file'
   | 'command'
   /** The setting was changed, but no request was recorded. */
@@ -445,7 +445,7 @@ export interface ClusterMap {
    * How many partitions the cluster was founded with. These have the lowest ids, and started without keys. All others
    * were created by splits.
    */
-  readonly foundingPartitionCount: number
+  readonly initialPartitionCount: number
   /** The current or the last change of the number of partitions, or undefined if there has never been one. */
   readonly plan: ScalePlan | undefined
   /**
@@ -479,7 +479,7 @@ export interface EncodedClusterMap {
   readonly systemInitialVoters: readonly MemberId[] | undefined
   readonly memberIdMax: MemberId | undefined
   readonly partitionIdMax: PartitionId | undefined
-  readonly foundingPartitionCount: number | undefined
+  readonly initialPartitionCount: number | undefined
   readonly plan: ScalePlan | undefined
   readonly requests?: readonly SettingRequest[]
   readonly clusterVersion?: number
@@ -556,7 +556,7 @@ export interface GroupPlacement {
 }
 
 /** The partitions whose copies on the sender are not whole, and so do not count towards the failure tolerance. */
-export interface CopyFaults {
+export interface ReplicaFaults {
   /** With damage that is waiting for its repair. */
   readonly damaged: readonly PartitionId[]
   /** With values of which no member has a good copy. */
@@ -575,7 +575,7 @@ export interface PlacementReport {
   /** How long the sender's current disk write has been overdue, in ms. Absent if the disk works. */
   readonly diskHangsMs?: number
   /** If absent, the report says nothing about them. */
-  readonly faults?: CopyFaults
+  readonly faults?: ReplicaFaults
 }
 
 export interface MapBinding {
@@ -824,7 +824,7 @@ export interface ChangeRequest {
   readonly revokedEpoch?: Epoch
 }
 
-export type ChangeOutcomeCode = 'done' | 'not_coordinator' | 'refused'
+export type ChangeOutcomeCode = 'done' | 'not_coordinator' | 'rejected'
 
 /** The answer to the change request with this `id`. */
 export interface ChangeReply {
@@ -834,7 +834,7 @@ export interface ChangeReply {
   readonly outcome:
     | { readonly kind: 'done' }
     | { readonly kind: 'not-coordinator' }
-    | { readonly kind: 'refused'; readonly code: RefusalCode; readonly reason: string }
+    | { readonly kind: 'rejected'; readonly code: RejectionCode; readonly reason: string }
 }
 
 /** `ChangeReply` as it is sent. */
@@ -842,7 +842,7 @@ export interface EncodedChangeReply {
   readonly kind: 'change-reply'
   readonly id: number
   readonly outcome: ChangeOutcomeCode
-  readonly refusal?: Refuse
+  readonly rejection?: Rejection
 }
 
 /**
@@ -854,7 +854,7 @@ export interface PlanRequest {
   readonly id: number
   readonly partitionCount: number | undefined
   /** The sender is a new member, and will report that it is ready if the reply has no `underReplicatedCount`. */
-  readonly isNewcomer?: true
+  readonly isJoining?: true
 }
 
 export type PlanState =
@@ -949,8 +949,8 @@ export interface Welcome {
 }
 
 /** Another process connected to the sender with the receiver's identity, from this address, and was refused. */
-export interface Doubled {
-  readonly kind: 'doubled'
+export interface DuplicateIdentity {
+  readonly kind: 'duplicate-identity'
   readonly multiaddr: Multiaddr
 }
 
@@ -965,13 +965,13 @@ export interface Mark {
 }
 
 /** Requests a list of the receiver's replicas, after quorums were lost. */
-export interface CopiesRequest {
-  readonly kind: 'copies-request'
+export interface ReplicasRequest {
+  readonly kind: 'replicas-request'
   readonly id: number
 }
 
 /** A member's replica of one partition, as it is reported after quorums were lost. */
-export interface GroupCopy {
+export interface GroupReplica {
   readonly partition: PartitionId
   readonly term: Term
   /**
@@ -1008,10 +1008,10 @@ export interface GroupCopy {
 }
 
 /** The answer to a copies request: all replicas that the sender has. */
-export interface CopiesReply {
-  readonly kind: 'copies-reply'
+export interface ReplicasReply {
+  readonly kind: 'replicas-reply'
   readonly id: number
-  readonly copies: readonly GroupCopy[]
+  readonly replicas: readonly GroupReplica[]
   /** That of the sender's copy of the cluster map. */
   readonly epoch: Epoch
 }
@@ -1050,7 +1050,7 @@ export interface ReportedMaster {
 }
 
 /** The progress of a node that is new, is leaving, or lacks copies that belong on it. */
-export interface Copying {
+export interface ReplicaTransfer {
   /** Partitions of which it has a complete copy that is to stay. */
   readonly done: number
   /** Partitions of which it will probably have one in the end. */
@@ -1097,8 +1097,8 @@ export interface NodeCondition {
   readonly unreached: readonly MemberId[]
   /** The node serves requests, and its `/readyz` fails only because it is new and copies are still missing. */
   readonly isNew?: true
-  readonly copying?: Copying
-  readonly faults?: CopyFaults
+  readonly replicaTransfer?: ReplicaTransfer
+  readonly faults?: ReplicaFaults
   readonly scrub?: ScrubSummary
   /** The node was told to stop. It may still serve requests for a while. */
   readonly isStopping?: true
@@ -1141,7 +1141,7 @@ export interface SettingsReply {
   /** The epoch of the coordinator's map. */
   readonly epoch: Epoch
   /** Why the file's edits have to wait; empty if they do not. */
-  readonly refusal: string
+  readonly rejection: string
   /**
    * The recorded requests, oldest first. For each setting, the cluster follows the value of the last accepted request.
    */
@@ -1227,7 +1227,7 @@ export interface CompareWanted {
   readonly partition: PartitionId
   /** The sender's. The master logs nothing while the sender has yet to apply the previous comparison. */
   readonly appliedIndex: LogIndex
-  readonly isHurried: boolean
+  readonly isExpedited: boolean
   readonly range: BucketRange
 }
 
@@ -1394,8 +1394,8 @@ export type ForwardableMessage =
   | ChangeReply
   | PlanRequest
   | PlanReply
-  | CopiesRequest
-  | CopiesReply
+  | ReplicasRequest
+  | ReplicasReply
   | SurveyRequest
   | SurveyReply
   | SettingsRequest
@@ -1431,12 +1431,12 @@ export interface Forward {
 /**
  * A node counts towards the cluster that `proposer` proposes in `round`, and towards no other until that is withdrawn.
  */
-export interface FoundPromise {
+export interface BootstrapPromise {
   readonly proposer: PeerId
   readonly round: number
 }
 
-export interface FoundNeighbour {
+export interface BootstrapNeighbour {
   readonly peer: PeerId
   readonly multiaddrs: readonly Multiaddr[]
 }
@@ -1445,19 +1445,19 @@ export interface FoundNeighbour {
  * What a node that was started with `--expect` tells others like it until it has a cluster, on each change and twice a
  * second (src/core/cluster-map/BOOTSTRAP.md, "Bootstrapping with an expected node count"). All that it says of rounds and promises is durable.
  */
-export interface FoundStatus {
-  readonly kind: 'found-status'
+export interface BootstrapStatus {
+  readonly kind: 'bootstrap-status'
   /** The settings that all founding nodes must share, as text for operators. */
   readonly configuration: string
   /** Why the sender neither proposes nor promises, or empty. */
-  readonly obstacle: string
+  readonly blocker: string
   /** How many proposals the sender has made. All but the last are withdrawn. */
   readonly round: number
   /** The first map that the sender proposes in that round. Undefined if that proposal is withdrawn too. */
   readonly proposal: ClusterMap | undefined
   /** The cluster that all `promises` are for. */
   readonly promised: ClusterId | undefined
-  readonly promises: readonly FoundPromise[]
+  readonly promises: readonly BootstrapPromise[]
   /** Whether the sender has lost contact with a proposer that it has promised. */
   readonly isStranded: boolean
   /** Whether the sender has all that it needs to propose. */
@@ -1465,15 +1465,15 @@ export interface FoundStatus {
   /** The only candidate that it would promise. */
   readonly favourite: PeerId | undefined
   /** Other waiting nodes that the sender is connected to. */
-  readonly neighbours: readonly FoundNeighbour[]
+  readonly neighbours: readonly BootstrapNeighbour[]
 }
 
 /** A `ForwardableMessage` may be passed on by another member. */
 export type ClusterMessage =
   | Hello
-  | ({ readonly kind: 'refuse' } & Refuse)
-  | FoundPropose
-  | FoundAccept
+  | ({ readonly kind: 'refuse' } & Rejection)
+  | BootstrapPropose
+  | BootstrapAccept
   | MapRequest
   | { readonly kind: 'map'; readonly map: ClusterMap }
   | AdmitRequest
@@ -1484,11 +1484,11 @@ export type ClusterMessage =
   | PlanReply
   | MapChanges
   | Welcome
-  | Doubled
+  | DuplicateIdentity
   | Mark
   | Forward
-  | CopiesRequest
-  | CopiesReply
+  | ReplicasRequest
+  | ReplicasReply
   | SurveyRequest
   | SurveyReply
   | SettingsRequest
@@ -1507,7 +1507,7 @@ export type ClusterMessage =
   | ClientsRequest
   | ClientsReply
   | RouteReport
-  | FoundStatus
+  | BootstrapStatus
   | Sightings
 
 /**

@@ -108,7 +108,7 @@ function sideMessageSizeGuess(message: SideMessage): number {
     case 'records-request':
       return message.records.reduce((sum, { key }) => sum + 16 + key.length, 16)
     case 'records-reply':
-      return message.copies.reduce(
+      return message.records.reduce(
         (sum, { key, record, older }) => sum + 64 + key.length + (record?.length ?? 0) + (older?.length ?? 0),
         16
       )

@@ -1,7 +1,6 @@
 // Generated from the .proto files of this folder by `npm run suite -- messages`. Do not edit.
 import type {
   AwaitedKey,
-  CopyPosition,
   CountQuery,
   CountResult,
   EncodedHoldResult,
@@ -17,13 +16,14 @@ import type {
   KeepHistory,
   PlaceQuery,
   PlaceResult,
-  PullRefusal,
-  PullRefused,
+  PullRejected,
+  PullRejection,
   PullRequest,
   Pulled,
-  RecordCopy,
   RecordsReply,
   RecordsRequest,
+  ReplicaPosition,
+  ReplicaRecord,
   ReplicaTrace,
   RequestIds,
   SideMessage,
@@ -52,7 +52,7 @@ import {
 import { FORMATS } from '../formats.js'
 import { bool, bytes, checked, converted, enumeration, message, oneof, text, uint } from '../table-codec.js'
 import { changeSpanCodec } from './changes.js'
-import { holdResultConversion, neighbourProblem, pullProblem } from './rules.js'
+import { holdResultConversion, validateNeighbour, validatePull } from './rules.js'
 
 export const pullRequestCodec = checked(
   message<PullRequest>('pull request', {
@@ -68,7 +68,7 @@ export const pullRequestCodec = checked(
       { number: 7, group: 'range', name: 'last', codec: uint(FORMATS.Bucket) }
     ]
   }),
-  pullProblem
+  validatePull
 )
 
 export const pulledCodec = message<Pulled>('pulled', {
@@ -79,13 +79,13 @@ export const pulledCodec = message<Pulled>('pulled', {
   ]
 })
 
-export const pullRefusalCodec = enumeration<PullRefusal>({ forgotten: 1, masterless: 2, elsewhere: 3 })
+export const pullRejectionCodec = enumeration<PullRejection>({ forgotten: 1, masterless: 2, elsewhere: 3 })
 
-export const pullRefusedCodec = message<PullRefused>('pull refused', {
-  kind: 'pull-refused',
+export const pullRejectedCodec = message<PullRejected>('pull rejected', {
+  kind: 'pull-rejected',
   fields: [
     { number: 1, name: 'id', codec: uint() },
-    { number: 2, name: 'reason', codec: pullRefusalCodec }
+    { number: 2, name: 'reason', codec: pullRejectionCodec }
   ]
 })
 
@@ -122,7 +122,7 @@ export const recordsRequestCodec = message<RecordsRequest>('records request', {
   ]
 })
 
-export const copyPositionCodec = message<CopyPosition>('copy position', {
+export const replicaPositionCodec = message<ReplicaPosition>('replica position', {
   fields: [
     { number: 1, name: 'partition', codec: uint(FORMATS.PartitionId) },
     { number: 2, name: 'index', codec: uint() },
@@ -130,14 +130,14 @@ export const copyPositionCodec = message<CopyPosition>('copy position', {
   ]
 })
 
-export const recordCopyCodec = message<RecordCopy>('record copy', {
+export const replicaRecordCodec = message<ReplicaRecord>('replica record', {
   fields: [
     { number: 1, name: 'bucket', codec: uint(FORMATS.Bucket) },
     { number: 2, name: 'key', codec: bytes({ max: RECORD_KEY_SIZE_BYTES_MAX }) },
     { number: 3, name: 'record', codec: bytes({ max: RECORD_SIZE_BYTES_MAX, view: true }), absent: 'undefined' },
     { number: 4, name: 'isAbsent', codec: bool, absent: 'zero' },
     { number: 5, name: 'older', codec: bytes({ max: RECORD_SIZE_BYTES_MAX, view: true }), absent: 'undefined' },
-    { number: 6, name: 'position', codec: copyPositionCodec, absent: 'undefined' }
+    { number: 6, name: 'position', codec: replicaPositionCodec, absent: 'undefined' }
   ]
 })
 
@@ -145,7 +145,7 @@ export const recordsReplyCodec = message<RecordsReply>('records reply', {
   kind: 'records-reply',
   fields: [
     { number: 1, name: 'id', codec: uint() },
-    { number: 2, name: 'copies', codec: recordCopyCodec, list: 'repeated', countMax: REPAIR_RECORD_COUNT_MAX }
+    { number: 2, name: 'records', codec: replicaRecordCodec, list: 'repeated', countMax: REPAIR_RECORD_COUNT_MAX }
   ]
 })
 
@@ -169,7 +169,7 @@ export const entriesReplyCodec = message<EntriesReply>('entries reply', {
 export const sideMessageCodec = oneof<SideMessage>('side message', [
   { number: 12, kind: 'pull', codec: pullRequestCodec },
   { number: 13, kind: 'pulled', codec: pulledCodec },
-  { number: 14, kind: 'pull-refused', codec: pullRefusedCodec },
+  { number: 14, kind: 'pull-rejected', codec: pullRejectedCodec },
   { number: 15, kind: 'keep-history', codec: keepHistoryCodec },
   { number: 16, kind: 'inquiry', codec: requestIdsCodec },
   { number: 17, kind: 'inquiry-reply', codec: requestIdsCodec },
@@ -333,7 +333,7 @@ export const sliceSplitCodec = checked(
       { number: 4, name: 'master', codec: uint(FORMATS.MemberId) }
     ]
   }),
-  neighbourProblem
+  validateNeighbour
 )
 
 export const sliceSealCodec = message<SliceSeal>('slice seal', {
@@ -355,7 +355,7 @@ export const sliceAbsorbCodec = checked(
       { number: 6, name: 'term', codec: uint({ min: 1 }) }
     ]
   }),
-  neighbourProblem
+  validateNeighbour
 )
 
 export const sliceCommandCodec = oneof<SliceCommand>('slice command', [

@@ -110,7 +110,7 @@ export interface CommandEntry {
 export interface Comparing {
   readonly range: BucketRange
   /** Whether the replicas scan at a higher rate than a background scrub. */
-  readonly isHurried: boolean
+  readonly isExpedited: boolean
 }
 
 const numberByOp = {
@@ -348,7 +348,7 @@ export function encodeCommandEntry({
   if (forgetMs !== undefined) writer.uint(5, forgetMs)
   if (compare !== undefined)
     writer.message(6, (inner) => {
-      inner.uint(1, compare.range.first).uint(2, compare.range.last).uint(3, Number(compare.isHurried))
+      inner.uint(1, compare.range.first).uint(2, compare.range.last).uint(3, Number(compare.isExpedited))
     })
   return writer.finish()
 }
@@ -408,16 +408,16 @@ export function decodeCommandEntry(payload: Uint8Array): CommandEntry {
 function readComparing(reader: Reader): Comparing {
   let first: Bucket | undefined
   let last: Bucket | undefined
-  let isHurried = false
+  let isExpedited = false
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === 1) first = bucketFrom(reader.uint())
     else if (field === 2) last = bucketFrom(reader.uint())
-    else if (field === 3) isHurried = reader.uint() !== 0
+    else if (field === 3) isExpedited = reader.uint() !== 0
     else reader.skip()
   }
   if (first === undefined || last === undefined || first > last)
     throw new DecodeError('a comparison without a range of buckets')
-  return { range: { first, last }, isHurried }
+  return { range: { first, last }, isExpedited }
 }
 
 function readRemoval(reader: Reader): Removal {

@@ -2,7 +2,7 @@ import type { Bucket, Epoch, Generation, MemberId, PartitionId, PeerId, Revision
 import type { Command } from './commands.js'
 import type { Query, QueryResult } from './queries.js'
 import type { StoreResult } from './transaction.js'
-import type { Pulled, PullRefused, ReplicaTrace, SideMessage } from './types.generated.js'
+import type { Pulled, PullRejected, ReplicaTrace, SideMessage } from './types.generated.js'
 
 export type * from './types.generated.js'
 
@@ -11,7 +11,7 @@ export type RepairMessage = Extract<SideMessage, { readonly kind: 'records-reque
 /** Messages that fetch log entries from another replica, to repair a damaged log record. */
 export type LogRepairMessage = Extract<SideMessage, { readonly kind: 'entries-request' | 'entries-reply' }>
 export type WatchMessage = Exclude<SideMessage, InquiryMessage | RepairMessage | LogRepairMessage>
-export type PullAnswer = Pulled | PullRefused
+export type PullAnswer = Pulled | PullRejected
 
 /** The state machine's result for a command. */
 export type CommandResult =

@@ -17,7 +17,7 @@ export type Expiry = { readonly kind: 'after'; readonly ms: number } | { readonl
 export const INVALID_REASONS = {
   not_an_integer: { number: 1, text: 'the value is not a signed 64-bit integer in decimal' },
   overflow: { number: 2, text: 'the sum does not fit into a signed 64-bit integer' },
-  answer_too_large: {
+  result_too_large: {
     number: 3,
     text: `the values that one batch reads may have ${TRANSACTION_SIZE_BYTES_MAX} bytes in all, and so may those whose expiry it changes`
   },
@@ -200,7 +200,7 @@ function changeExpiry(
 ): OperationResult {
   if (found === undefined) return MISSING
   if (expiresAtMs !== found.expiresAtMs) {
-    if (!key.mayRewrite(found)) return invalid('answer_too_large')
+    if (!key.mayRewrite(found)) return invalid('result_too_large')
     key.setExpiry(found, expiresAtMs)
   }
   const hadExpiry = found.expiresAtMs !== undefined

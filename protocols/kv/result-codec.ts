@@ -15,7 +15,7 @@ const numberByKind = {
   committed: 1,
   conflict: 2,
   invalid: 3,
-  refused: 4,
+  rejected: 4,
   cleared: 5,
   'time-logged': 6,
   block: 7,
@@ -66,7 +66,7 @@ export function writeStoreResult(writer: Writer, result: StoreResult): void {
     case 'invalid':
       writer.uint(3, result.operation).uint(4, INVALID_REASONS[result.reason].number)
       return
-    case 'refused':
+    case 'rejected':
       writer.uint(4, numberByRefusal[result.reason])
       return
     case 'cleared':
@@ -156,8 +156,8 @@ export function readStoreResult(reader: Reader): StoreResult {
       return { kind: 'conflict', check: third, revision }
     case 'invalid':
       return { kind: 'invalid', operation: third, reason: known(reasonByNumber[fourth]) }
-    case 'refused':
-      return { kind: 'refused', reason: known(refusalByNumber[fourth]) }
+    case 'rejected':
+      return { kind: 'rejected', reason: known(refusalByNumber[fourth]) }
     case 'cleared':
       return { kind: 'cleared', revision, keyCount: third, last: bucketFrom(fourth) }
     case 'block':

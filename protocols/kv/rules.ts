@@ -3,10 +3,10 @@ import type { Conversion } from '../table-codec.js'
 import { DecodeError, SYSTEM_PARTITION } from '../types/index.js'
 import type { EncodedHoldResult, HoldResult, PullRequest, SliceAbsorb, SliceSplit } from './types.generated.js'
 
-export const pullProblem = ({ bucket, range: { first, last } }: PullRequest): string | undefined =>
+export const validatePull = ({ bucket, range: { first, last } }: PullRequest): string | undefined =>
   bucket < first || bucket > last ? `a pull for bucket ${bucket} of the buckets ${first} to ${last}` : undefined
 
-export const neighbourProblem = ({ right }: SliceSplit | SliceAbsorb): string | undefined =>
+export const validateNeighbour = ({ right }: SliceSplit | SliceAbsorb): string | undefined =>
   right === SYSTEM_PARTITION ? 'the system partition is no neighbour of another' : undefined
 
 export const holdResultConversion: Conversion<HoldResult, EncodedHoldResult> = {

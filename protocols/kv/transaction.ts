@@ -68,7 +68,7 @@ export type TransactionResult =
    * idempotency keys, or the slot has a higher sequence number. In the last case an earlier attempt may have been
    * applied.
    */
-  | { readonly kind: 'refused'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' | 'superseded' }
+  | { readonly kind: 'rejected'; readonly reason: 'idempotency_key_reused' | 'idempotency_full' | 'superseded' }
 
 export interface ProgramResult {
   readonly kind: 'program'

@@ -37,7 +37,7 @@ export interface Pulled {
 }
 
 /** Why a node has no changes for a pull. */
-export type PullRefusal =
+export type PullRejection =
   /** Its replica is beyond the revision, and its history does not go back that far. */
   | 'forgotten'
   /** Its replica has not heard from a master for some seconds. */
@@ -45,10 +45,10 @@ export type PullRefusal =
   /** It has no replica of the bucket. */
   | 'elsewhere'
 
-export interface PullRefused {
-  readonly kind: 'pull-refused'
+export interface PullRejected {
+  readonly kind: 'pull-rejected'
   readonly id: number
-  readonly reason: PullRefusal
+  readonly reason: PullRejection
 }
 
 /** Buckets whose history has to be kept for another `forMs`. */
@@ -81,14 +81,14 @@ export interface RecordsRequest {
 }
 
 /** The last log entry that a replica has applied. */
-export interface CopyPosition {
+export interface ReplicaPosition {
   readonly partition: PartitionId
   readonly index: LogIndex
   readonly term: Term
 }
 
 /** What a node has of one record. Records are encoded as on the disk. */
-export interface RecordCopy {
+export interface ReplicaRecord {
   readonly bucket: Bucket
   readonly key: Uint8Array
   /** The newest record, or a hole if only its head is known. Undefined if there is none, or nothing of it is known. */
@@ -99,14 +99,14 @@ export interface RecordCopy {
    */
   readonly older: Uint8Array | undefined
   /** Undefined unless the record belongs to a usable state. */
-  readonly position: CopyPosition | undefined
+  readonly position: ReplicaPosition | undefined
 }
 
 /** It leaves out records for which the sender has no time, or which it cannot read at the moment. */
 export interface RecordsReply {
   readonly kind: 'records-reply'
   readonly id: number
-  readonly copies: readonly RecordCopy[]
+  readonly records: readonly ReplicaRecord[]
 }
 
 /** Asks a member for the entries of its log from `index` on, because they are damaged at the sender. */
@@ -129,7 +129,7 @@ export interface EntriesReply {
 export type SideMessage =
   | PullRequest
   | Pulled
-  | PullRefused
+  | PullRejected
   | KeepHistory
   /** Names unanswered requests that were sent earlier on the same stream. */
   | ({ readonly kind: 'inquiry' } & RequestIds)

@@ -23,7 +23,7 @@ function writeProbe(writer: Writer, probe: ProbeHeader, target: PeerId | undefin
   writer.uint(1, probe.sequence).uint(2, probe.epoch).uint(3, probe.durableBatch)
   for (const update of probe.updates) writeRecord(writer, 4, update)
   if (target !== undefined) writer.string(5, target)
-  if (probe.askedMs !== undefined) writer.uint(6, probe.askedMs)
+  if (probe.requestedMs !== undefined) writer.uint(6, probe.requestedMs)
   if (probe.clock !== undefined) clockReadingCodec.write(writer, 7, probe.clock)
 }
 
@@ -36,7 +36,7 @@ function readProbe(reader: Reader): { readonly header: ProbeHeader; readonly tar
   let durableBatch = 0
   let updateCount = 0
   let target: PeerId | undefined
-  const time: { askedMs?: number; clock?: ClockReading } = {}
+  const time: { requestedMs?: number; clock?: ClockReading } = {}
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -66,7 +66,7 @@ function readProbe(reader: Reader): { readonly header: ProbeHeader; readonly tar
         target = readPeerId(reader)
         break
       case 6:
-        time.askedMs = reader.uint()
+        time.requestedMs = reader.uint()
         break
       case 7:
         time.clock = clockReadingCodec.read(reader) as ClockReading // never undefined: it has no enum field

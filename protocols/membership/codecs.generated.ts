@@ -6,7 +6,7 @@ import { bool, enumeration, message, text, uint } from '../table-codec.js'
 
 export const clockReadingCodec = message<ClockReading>('clock reading', {
   fields: [
-    { number: 1, name: 'askedMs', codec: uint() },
+    { number: 1, name: 'requestedMs', codec: uint() },
     { number: 2, name: 'clockMs', codec: uint() },
     { number: 3, name: 'estimateMs', codec: uint(), absent: 'omitted', zeroIsNone: true }
   ]

@@ -43,8 +43,8 @@ export interface ProbeHeader {
   /** Member records that are spread by gossip. */
   readonly updates: readonly MemberRecord[]
   /** Only in a ping: requests the receiver's clock (`ClockReading`). */
-  readonly askedMs?: number
-  /** Only in an ack: the clock reading that the ping requested with `askedMs`. */
+  readonly requestedMs?: number
+  /** Only in an ack: the clock reading that the ping requested with `requestedMs`. */
   readonly clock?: ClockReading
 }
 

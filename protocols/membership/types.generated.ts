@@ -2,7 +2,7 @@
 import type { Generation, Incarnation, PeerId } from '../types/index.js'
 
 /**
- * A node's answer to the question what time it is. The question is the field `askedMs` of a handshake or a ping, and
+ * A node's answer to the question what time it is. The question is the field `requestedMs` of a handshake or a ping, and
  * the answer comes with the `welcome` or the `ack`, so the clocks cost no frames of their own.
  */
 export interface ClockReading {
@@ -10,7 +10,7 @@ export interface ClockReading {
    * Repeats the question: the asking node's monotonic time, in whole ms. The clock was read between then and the
    * arrival of this answer.
    */
-  readonly askedMs: number
+  readonly requestedMs: number
   /** The sender's wall clock, in ms since 1970. */
   readonly clockMs: number
   /**

@@ -78,7 +78,7 @@ export const pubSubFrameCodec = message<PubSubFrame>('pub sub frame', {
       codec: linkItemCodec,
       list: 'repeated',
       countMax: BATCH_ITEM_COUNT_MAX,
-      newer: 'refuse'
+      newer: 'reject'
     },
     { number: 10, name: 'to', codec: text(FORMATS.PeerId), absent: 'undefined' },
     { number: 11, name: 'from', codec: text(FORMATS.PeerId), absent: 'undefined' },

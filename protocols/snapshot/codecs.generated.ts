@@ -3,7 +3,7 @@ import { CONFIGURATION_LEARNER_COUNT_MAX, CONFIGURATION_VOTER_COUNT_MAX } from '
 import type { EncodedSnapshotHeader, SnapshotSlice } from './types.generated.js'
 import { FORMATS } from '../formats.js'
 import { bool, checked, converted, message, text, uint } from '../table-codec.js'
-import { catalogCodec, headerConversion, headerProblem } from './rules.js'
+import { catalogCodec, headerConversion, validateHeader } from './rules.js'
 
 export const snapshotSliceCodec = message<SnapshotSlice>('snapshot slice', {
   groups: [{ ...FORMATS.BucketRange, name: 'range' }],
@@ -50,5 +50,5 @@ export const snapshotHeaderCodec = checked(
     }),
     headerConversion
   ),
-  headerProblem
+  validateHeader
 )

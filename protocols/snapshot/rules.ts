@@ -10,7 +10,7 @@ export const catalogCodec: FieldCodec<Catalog> = {
   read: (reader) => readCatalog(reader.message())
 }
 
-export function headerProblem({ partition, slice, configuration }: SnapshotHeader): string | undefined {
+export function validateHeader({ partition, slice, configuration }: SnapshotHeader): string | undefined {
   if ((partition === SYSTEM_PARTITION) !== (slice === undefined))
     return `a snapshot of partition ${partition} ${slice === undefined ? 'without' : 'with'} buckets`
   const problem = findConfigurationProblem(configuration)

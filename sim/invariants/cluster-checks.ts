@@ -23,7 +23,7 @@ export class ClusterChecks implements ClusterHistory {
   readonly memberNames = new MemberNames()
   readonly #reporter: ViolationReporter
   readonly #histories = new Map<number, PartitionHistory>()
-  #foundingPartitionCount = Infinity
+  #initialPartitionCount = Infinity
   /** The nodes whose disks were, at some point, too full for a second copy of a replica's state. */
   readonly shortOfSpace = new Set<string>()
 
@@ -37,7 +37,7 @@ export class ClusterChecks implements ClusterHistory {
    * all maps, and known before any partition splits.
    */
   learn(map: MapView): void {
-    this.#foundingPartitionCount = map.foundingPartitionCount
+    this.#initialPartitionCount = map.initialPartitionCount
   }
 
   history(partition: number): PartitionHistory {
@@ -47,7 +47,7 @@ export class ClusterChecks implements ClusterHistory {
         partition,
         this.#reporter,
         this.memberNames,
-        partition !== SYSTEM_PARTITION && partition >= this.#foundingPartitionCount
+        partition !== SYSTEM_PARTITION && partition >= this.#initialPartitionCount
       )
       this.#histories.set(partition, history)
     }
@@ -124,7 +124,7 @@ export class ClusterChecks implements ClusterHistory {
   installs({ node, partition, installing, stateRecord, keyCount }: ReplicaModel): void {
     if (!installing && stateRecord !== undefined && keyCount > 0 && !this.shortOfSpace.has(node))
       this.#reporter.report(
-        'copy-kept',
+        'replica-kept',
         node,
         partition,
         `it discards a replica of ${keyCount} keys before it has a newer one`

@@ -36,7 +36,7 @@ export const INVARIANTS = {
    * A slave keeps its old data while it receives a snapshot: if the master is lost meanwhile, that data may be the only
    * copy left.
    */
-  'copy-kept': 'an old replica stays until the new one is complete',
+  'replica-kept': 'an old replica stays until the new one is complete',
   /**
    * On one disk, a bucket (hash slot) belongs to a single replica: splits and merges move the bucket in one atomic
    * write (a batch).
@@ -137,7 +137,7 @@ export const RUN_PROMISES = {
    * faults.
    */
   'one-cluster': 'nodes that start alike found one cluster',
-  'founding-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
+  'bootstrap-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
   /** Covers the scenario's `check` steps, the responses that its requests must get, and its `expect` section. */
   expectation: 'the scenario has the result that it expects',
   /** No applied value stays only in memory for ever. */
@@ -151,7 +151,7 @@ export const RUN_PROMISES = {
   /** Values without a good replica or without a majority are healed by a set or a delete. */
   'damage-healed': 'a healed cluster finds and repairs all damage, and then reports none',
   /** Checked only if no replica moves. A scrub verdict without a majority, or without damage, is also a violation. */
-  'needless-refill': 'a replica is replaced only if it is outvoted or behind, or a repair by value cannot fix it',
+  'needless-resync': 'a replica is replaced only if it is outvoted or behind, or a repair by value cannot fix it',
   /** This check and the next seven run only in scenarios with a `pubsub` step. They are in `sim/pubsub`. */
   'pubsub-delivery': 'a subscriber gets only what was published to a topic that it has at that moment',
   'pubsub-order': 'the messages of one node arrive in the order in which they were published',
@@ -161,7 +161,7 @@ export const RUN_PROMISES = {
   'pubsub-needless-gap': 'no subscriber gets a gap in a healthy cluster',
   'pubsub-needless': 'a message is sent only to nodes that have a subscriber, or just had one',
   'pubsub-count': 'the reply of PUBLISH and the counts of subscribers cover exactly the connected nodes',
-  'pubsub-answer': 'every call gets exactly one reply, SUBSCRIBE and UNSUBSCRIBE within 2 s',
+  'pubsub-reply': 'every call gets exactly one reply, SUBSCRIBE and UNSUBSCRIBE within 2 s',
   'pubsub-forgotten': 'no node keeps a topic that has no subscriber',
   'no-crash': 'no process stops by itself',
   determinism: 'a run depends only on its scenario and seed',
@@ -183,7 +183,7 @@ export const STORE_PROMISES = {
    * Includes conflicts, revisions, reads and counts. A write with the outcome `unchanged` is in no log, and an
    * `unknown` one at most once.
    */
-  'store-answers': "every response is the model's, at a point between the call and the response",
+  'store-results': "every response is the model's, at a point between the call and the response",
   /**
    * Keys, revisions, expiry times, counts and the logged time on each disk are compared with the model's at the
    * replica's applied index.

@@ -11,7 +11,7 @@ export interface MapView {
    * Partitions with ids below this number have existed since the cluster was bootstrapped. All others were created by a
    * split.
    */
-  readonly foundingPartitionCount: number
+  readonly initialPartitionCount: number
   /** Sorted by their ranges of buckets (hash slots). */
   readonly partitions: ReadonlyArray<Pick<MapPartition, 'id' | 'range' | 'merge'>>
   /**

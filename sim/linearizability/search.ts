@@ -70,7 +70,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
       if (this.#steps > this.#limits.stepsMax) return this.#end('unknown', 'steps')
       const operation = this.#events.called(node)
       if (operation >= 0) {
-        const tried = this.#isRead[operation] === 1 ? 'refused' : this.#try(operation)
+        const tried = this.#isRead[operation] === 1 ? 'rejected' : this.#try(operation)
         if (tried === 'full') return this.#end('unknown', 'memory')
         node = tried === 'placed' ? this.#events.first : this.#events.next(node)
         continue
@@ -86,20 +86,20 @@ class Search<State extends string | number | undefined, Operation extends Interv
   }
 
   /** Places a write and the reads that match the new state, unless the resulting configuration was visited before. */
-  #try(operation: number): 'placed' | 'refused' | 'full' {
+  #try(operation: number): 'placed' | 'rejected' | 'full' {
     this.#steps++
     const after = this.#model.apply(this.#states.state(this.#state), at(this.#operations, operation))
-    if (after === REFUSED) return 'refused'
+    if (after === REFUSED) return 'rejected'
     const state = this.#states.number(after)
     // An operation with unknown outcome that would not change the state need not be placed.
-    if (state === this.#state && at(this.#operations, operation).returnedAt === Infinity) return 'refused'
+    if (state === this.#state && at(this.#operations, operation).returnedAt === Infinity) return 'rejected'
     this.#place(operation, state)
     this.#placeReads()
     if (this.#unplacedCount === 0) return 'placed'
     const added = this.#configurations.add(this.#state, this.#states.sizeBytes)
     if (added === 'new') return 'placed'
     this.#takeBack()
-    return added === 'full' ? 'full' : 'refused'
+    return added === 'full' ? 'full' : 'rejected'
   }
 
   /** Places every read that is allowed to come next and whose result matches the current state. */

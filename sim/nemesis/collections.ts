@@ -41,7 +41,7 @@ function scaling(seed: string, options: DrawOptions, random: Prng): Scenario {
   const nodes = options.nodes ?? pick(random, [1, 1, 2, 3, 3, 3, 3])
   const drawn = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
   const base = random.chance(3, 4) ? withTwoPartitionsAtMost(drawn) : drawn
-  const guests = at(0, { do: 'without-copies', count: pick(random, [1, 2]), lifeUs: 1_000_000 })
+  const guests = at(0, { do: 'without-replicas', count: pick(random, [1, 2]), lifeUs: 1_000_000 })
   return random.chance(1, 4) ? { ...base, steps: numberSteps([...base.steps, guests]) } : base
 }
 

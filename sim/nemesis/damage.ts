@@ -47,7 +47,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     ...base.steps.filter(({ action }) => flavour === 'moving' || !isLateStart(base, action)),
     { when: { kind: 'at', atUs: 0 }, action: { do: 'cold-keys', count: COLD_KEY_COUNT } },
     ...damage(pick(random, [6, 12, 20]), BREAKAGES),
-    ...damage(destroys ? 3 : 0, ['every-copy']),
+    ...damage(destroys ? 3 : 0, ['every-replica']),
     ...damage(flavour === 'forging' ? 3 : 0, random.chance(1, 4) ? ['no-majority'] : [pick(random, FORGERIES)])
   ]
   const replicas = flavour === 'moving' ? pick(random, [2, 3, 3, 3]) : 0

@@ -226,10 +226,10 @@ const REACTIONS: ReadonlyArray<
   (random, setting) => ({ event: 'installing', action: { ...crashIt(random), node: masterOf(random, setting) } }),
   (random) => ({ event: 'installed', action: crashIt(random) }),
   (random) => ({
-    event: 'answered',
+    event: 'write-succeeded',
     action: { do: 'crash-all', loses: 'everything', restartUs: random.between(1, 300) * US_PER_MS }
   }),
-  (random) => ({ event: 'answered', action: crashIt(random) }),
+  (random) => ({ event: 'write-succeeded', action: crashIt(random) }),
   (random, { electionUs }) => ({
     event: 'won',
     action: { do: 'pause', node: 'it', forUs: random.between(1000, 3 * electionUs) }

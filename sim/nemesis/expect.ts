@@ -59,7 +59,7 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
       ? at(random.below(spreadUs + 500 * US_PER_MS))
       : {
           kind: 'on',
-          event: pick(random, ['promised', 'promised', 'founded']),
+          event: pick(random, ['promised', 'promised', 'bootstrapped']),
           partition: undefined,
           node: undefined,
           nth: pick(random, [1, 1, 1, 2, 3]),

@@ -47,6 +47,8 @@ export interface ProfileOptions extends DrawOptions {
 export interface Profile<Name extends string = string> {
   /** The profile's name, which is also its command-line flag. */
   readonly name: Name
+  /** Seeds the draw of `percent`. Default: `name`. Changing it changes the scenarios of recorded seeds. */
+  readonly streamName?: string
   readonly help: string
   /** The values that may follow the flag. */
   readonly kinds?: readonly Workload[]
@@ -229,7 +231,8 @@ const ROWS = [
     percent: 10
   },
   {
-    name: 'no-copies',
+    name: 'no-replicas',
+    streamName: 'no-copies',
     help: 'members without replicas come, pause and vanish; at most 4s',
     generate: withoutCopiesScenario,
     seeds: 12,

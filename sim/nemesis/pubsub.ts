@@ -34,7 +34,7 @@ export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
   const steps = [
     at(0, { do: 'pubsub', operationsPerSecond: options.operationsPerSecond ?? pick(random, [20, 30, 50]) }),
     ...(random.chance(1, 4)
-      ? [at(0, { do: 'without-copies', count: pick(random, [1, 2, 2]), lifeUs: 5_000_000 })]
+      ? [at(0, { do: 'without-replicas', count: pick(random, [1, 2, 2]), lifeUs: 5_000_000 })]
       : []),
     ...faults.flatMap(({ when, action }) => (when.kind === 'at' ? [at(CALM_US + when.atUs, action)] : []))
   ]

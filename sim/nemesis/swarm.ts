@@ -54,8 +54,8 @@ export function drawProfiles(seed: string, required: readonly ProfileName[], ove
     )
     names.push(pick(new Prng(`${seed}/swarm`), weighted))
   }
-  for (const { name, percent = 0 } of PROFILES.slice(PROFILES.findIndex(isGenerator) + 1))
-    if (new Prng(`${seed}/swarm/${name}`).chance(percent, 100) && fits(name)) names.push(name)
+  for (const { name, streamName = name, percent = 0 } of PROFILES.slice(PROFILES.findIndex(isGenerator) + 1))
+    if (new Prng(`${seed}/swarm/${streamName}`).chance(percent, 100) && fits(name)) names.push(name)
   const features = selectRows(names).filter(({ generate }) => generate !== undefined)
   if (features.length > 1 && features.some(({ isCostly }) => isCostly)) names.push('small')
   return selectRows(names).map(({ name }) => name)

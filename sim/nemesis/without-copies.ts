@@ -18,10 +18,10 @@ export function withoutCopiesScenario(seed: string, options: DrawOptions): Scena
   const nodes = options.nodes ?? pick([1, 1, 2, 3, 3, 3])
   const base = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
   const { steps } = base
-  const action = { do: 'without-copies', count: pick([2, 3]), lifeUs: pick([500_000, 2_000_000]) } as const
+  const action = { do: 'without-replicas', count: pick([2, 3]), lifeUs: pick([500_000, 2_000_000]) } as const
   return {
     ...base,
-    name: `no-copies ${seed}`,
+    name: `no-replicas ${seed}`,
     about: 'Members without replicas come and go, while partitions split and merge.',
     tuning: { ...base.tuning, replaceAfterMs: pick([300, 300, 1000]) },
     clients: undefined,
@@ -37,9 +37,9 @@ export function withoutCopiesScenario(seed: string, options: DrawOptions): Scena
 
 /** Adds members without replicas, which take a share of the clients' requests. */
 export function addMembersWithoutCopies(seed: string, base: Scenario): Scenario {
-  if (hasAction(base, 'without-copies')) return base
+  if (hasAction(base, 'without-replicas')) return base
   const random = new Prng(`${seed}/without-copies`)
   return addSteps(base, [
-    at(0, { do: 'without-copies', count: random.between(1, 2), lifeUs: random.between(500_000, 2_000_000) })
+    at(0, { do: 'without-replicas', count: random.between(1, 2), lifeUs: random.between(500_000, 2_000_000) })
   ])
 }

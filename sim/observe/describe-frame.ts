@@ -140,8 +140,8 @@ function describeWatch(message: WatchMessage): string {
       return `pull #${message.id} bucket ${message.bucket} after revision ${message.after}`
     case 'pulled':
       return `pulled #${message.id} ${message.span.changes.length} changes of buckets ${message.span.range.first}-${message.span.range.last} up to revision ${message.span.upTo}`
-    case 'pull-refused':
-      return `pull-refused #${message.id} ${message.reason}`
+    case 'pull-rejected':
+      return `pull-rejected #${message.id} ${message.reason}`
     case 'keep-history':
       return `keep-history ${message.watched.map(({ range }) => `${range.first}-${range.last}`).join()}`
   }
@@ -161,7 +161,7 @@ function describeKv(message: KvMessage): string {
   }
   if (message.kind === 'inquiry' || message.kind === 'inquiry-reply') return [message.kind, ...message.ids].join(' #')
   if (message.kind === 'records-request') return `${message.kind} #${message.id} for ${message.records.length}`
-  if (message.kind === 'records-reply') return `${message.kind} #${message.id} with ${message.copies.length}`
+  if (message.kind === 'records-reply') return `${message.kind} #${message.id} with ${message.records.length}`
   if (message.kind === 'entries-request') return `${message.kind} p${message.partition} from ${message.index}`
   if (message.kind === 'entries-reply') return `${message.kind} p${message.partition} ${message.entries.length} bytes`
   if (message.kind !== 'response') return describeWatch(message)
@@ -254,10 +254,10 @@ function describeCluster(message: ClusterMessage): string {
     }
     case 'refuse':
       return `refuse ${message.code}: ${message.reason}`
-    case 'found-propose':
-      return `found-propose ${message.clusterId.slice(0, 8)}${message.supersedes === undefined ? '' : ` instead of ${message.supersedes.slice(0, 8)}`}`
-    case 'found-accept':
-      return `found-accept ${message.clusterId.slice(0, 8)}`
+    case 'bootstrap-propose':
+      return `bootstrap-propose ${message.clusterId.slice(0, 8)}${message.supersedes === undefined ? '' : ` instead of ${message.supersedes.slice(0, 8)}`}`
+    case 'bootstrap-accept':
+      return `bootstrap-accept ${message.clusterId.slice(0, 8)}`
     case 'map-request':
       return `map-request ${message.epoch === undefined ? 'for the full map' : `beyond epoch ${message.epoch}`}`
     case 'map':
@@ -271,11 +271,11 @@ function describeCluster(message: ClusterMessage): string {
     case 'change-request':
       return `change-request #${message.id} ${describeMapCommand(message.command)}`
     case 'change-reply':
-      return `change-reply #${message.id} ${message.outcome.kind}${message.outcome.kind === 'refused' ? `: ${message.outcome.reason}` : ''}`
+      return `change-reply #${message.id} ${message.outcome.kind}${message.outcome.kind === 'rejected' ? `: ${message.outcome.reason}` : ''}`
     case 'plan-request':
       return `plan-request #${message.id} ${message.partitionCount === undefined ? 'of the plan' : `to ${message.partitionCount} partitions`}`
-    case 'copies-reply':
-      return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
+    case 'replicas-reply':
+      return `replicas-reply #${message.id} of ${message.replicas.map(({ partition }) => partition).join(' ')}`
     case 'cluster-version-request':
       return `cluster-version-request promise ${message.promise}`
     case 'cluster-version-reply':
@@ -285,10 +285,10 @@ function describeCluster(message: ClusterMessage): string {
     case 'settings-request':
       return `settings-request #${message.id}${message.file === undefined ? '' : ` with edits of ${message.file.edits.map(({ setting }) => setting).join(' and ')}`}`
     case 'settings-reply':
-      return `settings-reply #${message.id} at epoch ${message.epoch}${message.refusal === '' ? '' : `: ${message.refusal}`}`
+      return `settings-reply #${message.id} at epoch ${message.epoch}${message.rejection === '' ? '' : `: ${message.rejection}`}`
     case 'mark':
       return `mark ${message.mark.position} of ${message.peer}`
-    case 'doubled':
+    case 'duplicate-identity':
       return `doubled by a process at ${message.multiaddr}`
     case 'forward':
       return `for ${message.to.join(' ')} from ${message.from}: ${describeCluster(message.message)}`

@@ -20,7 +20,7 @@ export function viewMap(map: ClusterMap): MapView {
   const systemVoters = namesOf(map.systemVoters)
   return {
     epoch: map.epoch,
-    foundingPartitionCount: map.foundingPartitionCount,
+    initialPartitionCount: map.initialPartitionCount,
     partitions: map.partitions,
     plan: map.plan,
     admission: map.admission,

@@ -121,7 +121,7 @@ export class PubSubClients {
       subscription.got.add(message)
       if (!message.arrivals.has(process)) message.arrivals.set(process, this.#nowUs())
       this.#totals.add('pubsub: deliveries')
-      if (process.node.hasNoCopies) this.#totals.add('pubsub: deliveries on members without replicas')
+      if (process.node.hasNoReplicas) this.#totals.add('pubsub: deliveries on members without replicas')
     }
     const gap: Subscriber['gap'] = (cause) => {
       for (const { gapsUs } of active.values()) gapsUs.push(this.#nowUs())
@@ -152,12 +152,12 @@ export class PubSubClients {
       // A pause may have begun before the call's first turn, in which the node starts its timeout.
       const leftUs = pauseEndUs(process) + ANSWER_US_MAX - events.nowUs
       if (leftUs > 0) events.after(leftUs, check)
-      else this.#violate('pubsub-answer', `${what} got no reply within 2 s`, node.name)
+      else this.#violate('pubsub-reply', `${what} got no reply within 2 s`, node.name)
     }
     events.after(ANSWER_US_MAX, check)
     this.#totals.add(`pubsub: calls of ${what}`)
     const answered = (): void => {
-      if (call.answeredUs < Infinity) this.#violate('pubsub-answer', `${what} got two replies`, node.name)
+      if (call.answeredUs < Infinity) this.#violate('pubsub-reply', `${what} got two replies`, node.name)
       call.answeredUs = this.#nowUs()
       if (call.answeredUs - call.calledUs > 1_900_000) this.#totals.add('pubsub: replies that took 2 s')
       then()
@@ -178,7 +178,7 @@ export class PubSubClients {
     }
     api.subscribe(client, topics.map(topicOf), (failure) => {
       if (failure === undefined) return answered()
-      this.#violate('pubsub-answer', `SUBSCRIBE failed: ${JSON.stringify(failure.detail)}`, process.node.name)
+      this.#violate('pubsub-reply', `SUBSCRIBE failed: ${JSON.stringify(failure.detail)}`, process.node.name)
     })
   }
 
@@ -236,7 +236,7 @@ export class PubSubClients {
     this.#totals.add('pubsub: calls of PUBLISH')
     api.publish({ kind: channel.kind, channel: Buffer.from(channel.name), payload }, { timeoutMs: 5000 }, (answer) => {
       const fail = (text: string): void =>
-        this.#violate('pubsub-answer', `${messageText(message)} ${text}`, process.node.name)
+        this.#violate('pubsub-reply', `${messageText(message)} ${text}`, process.node.name)
       if (message.answeredUs < Infinity) fail('got two replies')
       message.answeredUs = this.#nowUs()
       if (message.answeredUs - message.calledUs > 10_000) this.#totals.add('pubsub: publishers held back')

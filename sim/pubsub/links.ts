@@ -144,7 +144,7 @@ export class Links {
 
   #record(at: Process, of: Process): void {
     const { nowUs } = this.#world.events
-    const isIndirect = at.node.hasNoCopies && of.node.hasNoCopies
+    const isIndirect = at.node.hasNoReplicas && of.node.hasNoReplicas
     const sight = isIndirect ? this.#seeThroughMembers(at, of) : this.#see(at, of)
     for (const state of STATES) {
       if (!sight[state]) continue
@@ -178,7 +178,7 @@ export class Links {
   }
 
   #seeThroughMembers(at: Process, of: Process): Sight {
-    const members = [...this.running.values()].filter(({ node }) => !node.hasNoCopies)
+    const members = [...this.running.values()].filter(({ node }) => !node.hasNoReplicas)
     const [near, far] = [members.map((each) => this.#see(each, at)), members.map((each) => this.#see(each, of))]
     const hasAll = members.length === this.#world.nodes.size
     const all = (sights: readonly Sight[], state: State): boolean => hasAll && sights.every((each) => each[state])

@@ -115,7 +115,7 @@ export class PubSubRun {
     await world.run(CALM_ANSWER_MS)
     for (const { process, begin } of subscriptions)
       if (process.transport.isAlive && begin.answeredUs === Infinity)
-        this.#violate('pubsub-answer', 'after healing, SUBSCRIBE is not acknowledged at once', process.node.name)
+        this.#violate('pubsub-reply', 'after healing, SUBSCRIBE is not acknowledged at once', process.node.name)
     for (const process of present()) {
       for (const channel of CHANNELS) clients.publish(process, channel)
       for (const topic of TOPICS) clients.count(process, topic)
@@ -125,7 +125,7 @@ export class PubSubRun {
     await world.run(CALM_ANSWER_MS)
     for (const message of messages)
       if (message.process.transport.isAlive && message.answeredUs === Infinity)
-        this.#violate('pubsub-answer', `${messageText(message)} never got a response`, message.process.node.name)
+        this.#violate('pubsub-reply', `${messageText(message)} never got a response`, message.process.node.name)
     for (const process of present()) this.#checkNothingLeft(process)
   }
 
@@ -152,7 +152,7 @@ export class PubSubRun {
     if (driver === undefined) return
     const kinds = ['channel', 'pattern', 'shard'] as const
     const listed = kinds.flatMap((kind) => driver.pubsub.topics(kind)).length
-    const { subscriptions, subscribedTopics, pubsubCalls } = driver.counts().underWay
+    const { subscriptions, subscribedTopics, pubsubCalls } = driver.counts().inFlight
     const left = { listed, subscriptions, subscribedTopics, pubsubCalls }
     if (Object.values(left).some((count) => count !== 0))
       this.#violate('pubsub-forgotten', `all clients have unsubscribed, but it has ${JSON.stringify(left)}`, name)

@@ -189,7 +189,7 @@ export class Actions {
       case 'readdress':
         world.readdress(name)
         return note(`${name} gets the address ${node.address}`)
-      case 'strangers':
+      case 'non-members':
         note(`${action.count} non-members connect to ${name} for ${ms(action.forUs)}`)
         this.#strangers.visit(node, action, selection.random)
         return
@@ -416,7 +416,7 @@ export class Actions {
             this.#startLater(step, node.name, action.restartUs + selection.random.below(1 + action.restartUs))
         }
         return
-      case 'without-copies':
+      case 'without-replicas':
         note(`${action.count} members without replicas come and go`)
         this.withoutCopies.begin(action, selection.random)
         return

@@ -69,7 +69,7 @@ const needsWholeLogs = ({ steps }: Scenario): boolean =>
  */
 const maySizesDiffer = (scenario: Scenario): boolean =>
   hasOneVoter(scenario) ||
-  (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-copy'))
+  (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-replica'))
 
 /**
  * Whether a group may have a single voter. Such a voter also creates a hole of size 0, to replay the overwrite of a
@@ -196,7 +196,7 @@ export class Damage {
       .slice(0, TRIES_MAX)
       .filter((record) => own.disk.badRecords(only(record.key)).length === 0)
       .find((record) => {
-        if (kind === 'every-copy') return this.#destroy(copies, record, random)
+        if (kind === 'every-replica') return this.#destroy(copies, record, random)
         if (kind === 'no-majority') return this.#dispute(copies, own, record, random)
         return this.#harm(copies, own, kind, record, random)
       })
@@ -308,7 +308,7 @@ export class Damage {
       const others = [...world.nodes.keys()].filter((other) => other !== name)
       if (others.every((other) => observer.logOf(other, partition).base <= commitIndex))
         this.#context.violate(
-          'needless-refill',
+          'needless-resync',
           `its replica of partition ${partition} was replaced without need`,
           name
         )
@@ -341,7 +341,7 @@ export class Damage {
     if (this.#disputed.size > 0) await world.run(LOG_DROP_US / 1000)
     for (const key of this.#disputed) {
       if (!present().some((node) => hasBad(node, key)))
-        violate('needless-refill', `${key} was overwritten, although no majority had the same value`)
+        violate('needless-resync', `${key} was overwritten, although no majority had the same value`)
     }
     for (const [at, key] of unhealable.entries()) {
       if (this.#destroyed.has(key))

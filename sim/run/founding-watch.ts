@@ -9,9 +9,9 @@ export interface FoundingWatchContext {
   readonly world: World
   /** How many nodes must agree. */
   readonly expected: number
-  violate(invariant: 'one-cluster' | 'founding-agreed', text: string, node: string): void
+  violate(invariant: 'one-cluster' | 'bootstrap-agreed', text: string, node: string): void
   /** Reports a bootstrap event. `node` is the proposer. */
-  occurred(event: 'promised' | 'founded', node: string): void
+  occurred(event: 'promised' | 'bootstrapped', node: string): void
 }
 
 /**
@@ -49,7 +49,7 @@ export class FoundingWatch {
     const hasCounted = before?.promised?.promises.some((each) => each.proposer === founder && each.round === round)
     if (hasCounted === true && record.accepted !== before?.accepted)
       violate(
-        'founding-agreed',
+        'bootstrap-agreed',
         `it has abandoned its promise for cluster ${before?.accepted}, which is bootstrapped`,
         node
       )
@@ -67,7 +67,11 @@ export class FoundingWatch {
     const count =
       1 + [...this.#records].filter(([other, { accepted }]) => other !== peer && accepted === clusterId).length
     if (count < expected)
-      violate('founding-agreed', `only ${count} of ${expected} nodes have durably agreed to cluster ${clusterId}`, node)
-    occurred('founded', node)
+      violate(
+        'bootstrap-agreed',
+        `only ${count} of ${expected} nodes have durably agreed to cluster ${clusterId}`,
+        node
+      )
+    occurred('bootstrapped', node)
   }
 }

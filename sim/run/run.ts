@@ -171,7 +171,7 @@ class Run {
       seed,
       {
         acknowledged: (node) => {
-          this.#occurred({ event: 'answered', node, partition: undefined })
+          this.#occurred({ event: 'write-succeeded', node, partition: undefined })
         },
         broken: (text) => {
           this.#violate('client-contract', text)
@@ -467,7 +467,7 @@ class Run {
     this.#clients.nodeEnded(node)
     this.#store?.nodeEnded(node)
     const { fatal, processNumber } = node
-    if (node.hasNoCopies) {
+    if (node.hasNoReplicas) {
       if (fatal !== undefined) this.#violate('no-crash', `${node.name} stopped by itself: ${fatal}`, node.name)
       return
     }

@@ -32,7 +32,7 @@ const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {
 }
 
 /**
- * Injects the fault `strangers`: peers from outside the cluster connect to a node and send it replayed, damaged or
+ * Injects the fault `non-members`: peers from outside the cluster connect to a node and send it replayed, damaged or
  * random frames.
  */
 export class Strangers {
@@ -50,7 +50,7 @@ export class Strangers {
     this.#lasting = lasting
   }
 
-  visit(node: VirtualNode, { count, forUs }: Extract<Action, { readonly do: 'strangers' }>, random: Prng): void {
+  visit(node: VirtualNode, { count, forUs }: Extract<Action, { readonly do: 'non-members' }>, random: Prng): void {
     if (this.#count === 0) this.#record()
     for (let i = 0; i < count; i++) this.#add(node, forUs, random)
   }

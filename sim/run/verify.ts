@@ -280,9 +280,9 @@ function statusProblem({ world, observer }: VerifyContext, compared: readonly st
  */
 export function leftBehind(counts: NodeCounts | undefined): string {
   if (counts === undefined) return ''
-  const { underWay, perPeer, peers } = counts
+  const { inFlight, perPeer, peers } = counts
   return [
-    ...Object.entries(underWay).flatMap(([name, count]) => (count === 0 ? [] : `${count} ${name}`)),
+    ...Object.entries(inFlight).flatMap(([name, count]) => (count === 0 ? [] : `${count} ${name}`)),
     ...Object.entries(perPeer).flatMap(([name, count]) => (count <= peers ? [] : `${count} ${name} of ${peers} peers`))
   ].join(', ')
 }

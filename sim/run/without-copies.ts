@@ -7,7 +7,7 @@ import { peerOf } from '../world/identities.js'
 import type { VirtualNode, World } from '../world/world.js'
 import type { LastingFaults } from './lasting-faults.js'
 
-type Visits = Extract<Action, { readonly do: 'without-copies' }>
+type Visits = Extract<Action, { readonly do: 'without-replicas' }>
 
 /** The prefix of the names of members without replicas, and so of their peer ids. */
 const NAME = 'app'
@@ -22,8 +22,8 @@ const AWAY_US_MAX = 2_500_000
 const SETTLE_MS = 200_000
 
 /**
- * Executes the step `without-copies`: members without replicas start, take clients' requests, pause, are isolated, and
- * end with or without notifying the cluster. Checks the invariants `no-copies` and `forgotten`.
+ * Executes the step `without-replicas`: members without replicas start, take clients' requests, pause, are isolated, and
+ * end with or without notifying the cluster. Checks the invariants `no-replicas` and `forgotten`.
  */
 export class WithoutCopies {
   readonly totals = new Totals()
@@ -92,11 +92,11 @@ export class WithoutCopies {
 
   #checkHoldsNothing({ name, driver }: VirtualNode): void {
     if (driver?.partitions().some(({ role }) => role !== 'none') === true)
-      this.#violate('no-copies', `${name} has a replica`, name)
+      this.#violate('no-replicas', `${name} has a replica`, name)
     for (const member of this.#world.running()) {
-      const listed = member.driver?.members().find((each) => each.name === name && each.hasNoCopies !== true)
+      const listed = member.driver?.members().find((each) => each.name === name && each.hasNoReplicas !== true)
       if (listed !== undefined)
-        this.#violate('no-copies', `the map or the gossip of ${member.name} lists ${name}`, name)
+        this.#violate('no-replicas', `the map or the gossip of ${member.name} lists ${name}`, name)
     }
   }
 

@@ -177,7 +177,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     about: required('about', selector),
     says: required('says', oneOf(['alive', 'suspect', 'dead', 'left']))
   }),
-  'without-copies': form({ count: defaulted('count', count(1, STRANGERS_MAX), 1), lifeUs: required('life', period) }),
+  'without-replicas': form({ count: defaulted('count', count(1, STRANGERS_MAX), 1), lifeUs: required('life', period) }),
   deploy: form({
     order: required('order', oneOf(DEPLOY_ORDERS)),
     stop: defaulted('stop', oneOf(DEPLOY_STOPS), 'graceful'),
@@ -185,7 +185,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     generations: defaulted('generations', count(1, GENERATIONS_MAX), 1)
   }),
   pubsub: form({ operationsPerSecond: required('rate', rate) }, 'rate'),
-  strangers: form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
+  'non-members': form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
   disk: form({
     node,
     fault: required('fault', oneOf(FAULTS)),
@@ -196,7 +196,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   'cold-keys': form({ count: required('count', count(1, COLD_KEYS_MAX)) }, 'count'),
   damage: form({
     node,
-    kind: required('kind', oneOf([...BREAKAGES, ...FORGERIES, 'every-copy', 'no-majority'])),
+    kind: required('kind', oneOf([...BREAKAGES, ...FORGERIES, 'every-replica', 'no-majority'])),
     key: defaulted('key', optional(key.kind), undefined)
   }),
   image: form({ node, as: required('as', imageName) }),

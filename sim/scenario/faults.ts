@@ -152,12 +152,12 @@ export type Fault =
    * or corrupted copies of real nodes' frames. Some claim to belong to the cluster. Then they leave, with or without
    * closing their connections.
    */
-  | { readonly do: 'strangers'; readonly node: NodeSelector; readonly count: number; readonly forUs: number }
+  | { readonly do: 'non-members'; readonly node: NodeSelector; readonly count: number; readonly forUs: number }
   /**
    * Until the faults end, `count` members without replicas run at a time, and clients use them too. At random intervals
    * of up to `lifeUs`, each pauses, is isolated, or is replaced by a new one.
    */
-  | { readonly do: 'without-copies'; readonly count: number; readonly lifeUs: number }
+  | { readonly do: 'without-replicas'; readonly count: number; readonly lifeUs: number }
   /**
    * Replaces each node by one with a new name and an empty disk, `generations` times (`sim/run/deploys.ts`). An old node
    * runs on for `drainUs` if it is stopped gracefully, and is killed after that time if it tries to leave.
@@ -183,13 +183,13 @@ export type Fault =
   | { readonly do: 'cold-keys'; readonly count: number }
   /**
    * Damages a record on the real log, but leaves a good replica of each value on another node. The exceptions hit all
-   * nodes: `every-copy` leaves none, and `no-majority` gives each node but this one a different well-formed value.
+   * nodes: `every-replica` leaves none, and `no-majority` gives each node but this one a different well-formed value.
    * Without `key`, the record is drawn at random, and the step is skipped if none fits.
    */
   | {
       readonly do: 'damage'
       readonly node: NodeSelector
-      readonly kind: Harm | 'every-copy' | 'no-majority'
+      readonly kind: Harm | 'every-replica' | 'no-majority'
       readonly key: string | undefined
     }
   /** Saves the durable content of the node's disk under a name, for `restore` and `copy`. */

@@ -212,8 +212,8 @@ export type When =
     }
 
 /**
- * The events that a step can wait for. `answered` means that a client's write was acknowledged. With `alike`, a node's
- * proposal is `promised` by another, and it has `founded` its cluster. The others are described in
+ * The events that a step can wait for. `write-succeeded` means that a client's write was acknowledged. With `alike`, a node's
+ * proposal is `promised` by another, and it has `bootstrapped` its cluster. The others are described in
  * `sim/observe/facts.ts`.
  */
 export type TriggerEvent =
@@ -226,7 +226,7 @@ export type TriggerEvent =
   | 'committed'
   | 'installing'
   | 'installed'
-  | 'answered'
+  | 'write-succeeded'
   | 'promised'
-  | 'founded'
+  | 'bootstrapped'
   | `${CommandName}-${CommandStage}`

@@ -93,7 +93,7 @@ export const tuningFields: Fields<NodeTuning> = {
   snapshotInstallsMax: required('snapshot-installs-max', count(1, COUNT_MAX)),
   historyBytes: required('history', bytes),
   scrubIntervalMs: required('scrub-interval', milliseconds(0, 24 * HOUR_MS)),
-  scrubBytesPerSecond: required('scrub-pace', count(1, 2 ** 30)),
+  scrubBytesPerSecond: required('scrub-rate', count(1, 2 ** 30)),
   historyMemoryBytesMax: required('history-memory-max', bytes),
   watchQueuesBytesMax: required('watch-queues-max', bytes),
   watchesBytesMax: required('watches-max', bytes),

@@ -60,9 +60,9 @@ export const EVENTS: readonly TriggerEvent[] = [
   'committed',
   'installing',
   'installed',
-  'answered',
+  'write-succeeded',
   'promised',
-  'founded',
+  'bootstrapped',
   ...SLICE_COMMANDS.flatMap(
     (command) => [`${command}-appended`, `${command}-committed`, `${command}-applied`] as const
   ),

@@ -9,7 +9,7 @@ steps:
   - {at: 0s, start: node1}
   - {at: 0s, start: node2}
   - {at: 1s, start: node3}
-  - {on: founded, wipe: it}
+  - {on: bootstrapped, wipe: it}
   - at: 2s
     set: {key: k, value: v, through: node3, timeout: 8s, answer: ok}
 duration: 10s

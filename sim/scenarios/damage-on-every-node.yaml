@@ -10,7 +10,7 @@ steps:
   - at: 3s
     damage: {node: master of 0, kind: other-value}
   - at: 3s
-    damage: {node: node1, kind: every-copy}
+    damage: {node: node1, kind: every-replica}
   - at: 3s
     damage: {node: node1, kind: value-bit}
   - at: 3s

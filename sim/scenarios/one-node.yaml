@@ -6,9 +6,9 @@ nodes: 1
 partitions: 4
 clients: {rate: 200/s, retries: 1}
 steps:
-  - {on: answered, nth: 50, crash: {node: it, loses: everything, restart: 50ms}}
-  - {on: answered, nth: 150, crash: {node: it, loses: everything, restart: 1ms}}
-  - {on: answered, nth: 300, crash: {node: it, loses: everything, restart: 500us}}
-  - {on: answered, nth: 400, crash: {node: it, loses: tail, restart: 2s}}
+  - {on: write-succeeded, nth: 50, crash: {node: it, loses: everything, restart: 50ms}}
+  - {on: write-succeeded, nth: 150, crash: {node: it, loses: everything, restart: 1ms}}
+  - {on: write-succeeded, nth: 300, crash: {node: it, loses: everything, restart: 500us}}
+  - {on: write-succeeded, nth: 400, crash: {node: it, loses: tail, restart: 2s}}
 duration: 10s
 expect: {acknowledged-min: 500}

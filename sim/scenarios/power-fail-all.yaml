@@ -6,9 +6,9 @@ partitions: 4
 disk: 100us..3ms
 clients: {rate: 300/s, keys: 20}
 steps:
-  - {on: answered, nth: 100, crash-all: {loses: everything, restart: 100ms}}
-  - {on: answered, nth: 400, crash-all: {loses: everything, restart: 1s}}
-  - {on: answered, nth: 600, crash-all: {loses: tail, restart: 1ms}}
+  - {on: write-succeeded, nth: 100, crash-all: {loses: everything, restart: 100ms}}
+  - {on: write-succeeded, nth: 400, crash-all: {loses: everything, restart: 1s}}
+  - {on: write-succeeded, nth: 600, crash-all: {loses: tail, restart: 1ms}}
   - at: 10s
     check: {one-master: 0, within: 10s}
 duration: 15s

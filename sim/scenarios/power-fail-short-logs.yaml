@@ -6,9 +6,9 @@ partitions: 2
 tuning: {log-retain: 1B, log-min: 1B}
 clients: {rate: 300/s, keys: 50, deletes: 1}
 steps:
-  - {on: answered, nth: 300, crash-all: {loses: everything, restart: 100ms}}
-  - {on: answered, nth: 700, crash-all: {loses: everything, restart: 300ms}}
-  - {on: answered, nth: 1000, crash-all: {loses: tail, restart: 10ms}}
+  - {on: write-succeeded, nth: 300, crash-all: {loses: everything, restart: 100ms}}
+  - {on: write-succeeded, nth: 700, crash-all: {loses: everything, restart: 300ms}}
+  - {on: write-succeeded, nth: 1000, crash-all: {loses: tail, restart: 10ms}}
   - at: 10s
     check: {one-master: 0, within: 10s}
 duration: 15s

@@ -8,7 +8,7 @@ steps:
   - at: 0s
     pubsub: 60/s
   - at: 0s
-    without-copies: {count: 2, life: 1h}
+    without-replicas: {count: 2, life: 1h}
   - at: 2s
     lose-frames: {to: node1, channel: pubsub, for: 500ms}
   - at: 2s

@@ -6,7 +6,7 @@ clients: {rate: 100/s, keys: 3}
 steps:
   - at: 1980ms
     set: {key: k, value: acknowledged, through: node1, answer: ok}
-  - on: answered
+  - on: write-succeeded
     from: 2s
     crash: {node: node1, loses: everything, restart: 8s}
   - on: won

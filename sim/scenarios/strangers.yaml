@@ -4,9 +4,9 @@ about: |-
   then no node crashes, no master changes, clients are served, and nothing is left behind.
 clients: 50/s
 steps:
-  - {at: 500ms, strangers: {node: master of 0, count: 4, for: 7s}}
-  - {at: 1s, strangers: {node: slave of 0, count: 4, for: 3s}}
-  - {at: 3s, strangers: {node: coordinator, count: 4, for: 2s}}
+  - {at: 500ms, non-members: {node: master of 0, count: 4, for: 7s}}
+  - {at: 1s, non-members: {node: slave of 0, count: 4, for: 3s}}
+  - {at: 3s, non-members: {node: coordinator, count: 4, for: 2s}}
   - {at: 4s, set: {key: k, value: v, through: master of 0, timeout: 1s, answer: ok}}
   - {at: 9s, get: {key: k, through: slave of 0, timeout: 1s, answer: "value:v"}}
 duration: 10s

@@ -31,6 +31,6 @@ steps:
   - at: 1397888us
     scale: 2
   - at: 0s
-    without-copies: {life: 1s}
+    without-replicas: {life: 1s}
   - at: 1036053us
     stop: master of 0

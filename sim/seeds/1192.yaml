@@ -4,7 +4,7 @@ about: |-
   Clients use collections and blocking commands.
 partitions: 2
 replicas: 3
-tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, plan-patience: 10s, lazy-flush: 20ms, commit-delay-max: 4ms, thrifty-delay: 25ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 64, scrub-interval: 3500ms, scrub-pace: 268435456}
+tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, plan-patience: 10s, lazy-flush: 20ms, commit-delay-max: 4ms, thrifty-delay: 25ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 64, scrub-interval: 3500ms, scrub-rate: 268435456}
 disk: 50us..20ms
 segments: {checkpoint-bytes: 1024, young: 2, tick: 500ms, padded: 1/1}
 store: {workloads: [collections], rate: 15/s, timeout: 200ms..1s}

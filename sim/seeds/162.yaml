@@ -28,6 +28,6 @@ steps:
     delay: 1150us
     crash: {node: coordinator, loses: nothing, restart: 2344us}
   - at: 0s
-    without-copies: {life: 1s}
+    without-replicas: {life: 1s}
   - at: 708503us
     stop: master of 0

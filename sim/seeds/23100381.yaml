@@ -23,7 +23,7 @@ steps:
     from: 2928424us
     delay: 2311us
     crash: {node: it, restart: 1215us}
-  - on: answered
+  - on: write-succeeded
     nth: 2
     from: 3212366us
     delay: 509us

@@ -26,7 +26,7 @@ steps:
     cut: [[node4, node2, node1, node5], [node3]]
   - at: 9412949us
     cut-one-way: {from: [node5], to: [node3, node4, node2, node1]}
-  - on: answered
+  - on: write-succeeded
     partition: 2
     nth: 5
     from: 3696768us

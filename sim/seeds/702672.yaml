@@ -3,7 +3,7 @@ name: seed 702672
 about: |-
   Drawn by the nemesis. With --revocations --damage --small.
 partitions: 4
-tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, log-retain: 1B, log-min: 1B, lazy-flush: 0s, commit-delay-max: 0s, thrifty-delay: 10ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 2, scrub-interval: 5500ms, scrub-pace: 268435456}
+tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, log-retain: 1B, log-min: 1B, lazy-flush: 0s, commit-delay-max: 0s, thrifty-delay: 10ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 2, scrub-interval: 5500ms, scrub-rate: 268435456}
 network: {delay: 205us, jitter: 1ms, tail: 1/184, tail-max: 53ms, drop: 1/698, corrupt: 1/4341, bandwidth: 10660kB/s, cut-noticed: 2004ms}
 disk: 50us..500us
 segments: {bytes: 8192, checkpoint-bytes: 1024, young: 2, tick: 500ms, padded: 1/1}
@@ -41,7 +41,7 @@ steps:
     from: 3240179us
     delay: 1780us
     crash: {node: it, restart: 622us, effects: 4}
-  - on: answered
+  - on: write-succeeded
     partition: 0
     nth: 2
     from: 2587870us
@@ -52,13 +52,13 @@ steps:
     nth: 5
     from: 2117883us
     crash: {node: it, loses: everything, restart: 1271us}
-  - on: answered
+  - on: write-succeeded
     partition: 3
     nth: 20
     from: 4421137us
     delay: 1558us
     crash: {node: it, loses: everything, restart: 421us, effects: 3}
-  - on: answered
+  - on: write-succeeded
     partition: 0
     nth: 2
     from: 963479us

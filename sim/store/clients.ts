@@ -48,12 +48,12 @@ export type ClearCall = Call<ClearRequest, ClearAnswer>
 export type CountCall = Call<number, CountAnswer>
 
 /**
- * `answered`: it has a result. `unchanged`: it failed, and was certainly not applied. `unknown`: it may have been
+ * `succeeded`: it has a result. `unchanged`: it failed, and was certainly not applied. `unknown`: it may have been
  * applied, but at most once.
  */
-export function outcomeOf({ answer }: Call): 'answered' | 'unchanged' | 'unknown' {
+export function outcomeOf({ answer }: Call): 'succeeded' | 'unchanged' | 'unknown' {
   if (answer === undefined) return 'unknown'
-  return answer.kind === 'failed' ? outcomeByCode[answer.detail.code] : 'answered'
+  return answer.kind === 'failed' ? outcomeByCode[answer.detail.code] : 'succeeded'
 }
 
 export const describeCall = ({ number, request, isLocal, through, calledUs, returnedUs, answer }: Call): string =>

@@ -82,7 +82,7 @@ export class VirtualNode implements Machine {
   /** The invite that the next process is started with (`invites.ts`). */
   invite: NodeOptions['invite']
   /** Whether the node is a member without replicas (`World.startWithoutCopies`). */
-  hasNoCopies = false
+  hasNoReplicas = false
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
   /**
@@ -180,7 +180,7 @@ export class VirtualNode implements Machine {
         ...this.zones,
         join: this.join,
         invite: this.invite,
-        hasNoCopies: this.hasNoCopies,
+        hasNoReplicas: this.hasNoReplicas,
         http: '',
         version: '0.0.0',
         knownClusterVersion: this.knownClusterVersion,

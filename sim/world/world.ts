@@ -303,7 +303,7 @@ export class World {
         join: [...this.nodes.values()].map(({ address }) => address)
       }
     )
-    node.hasNoCopies = true
+    node.hasNoReplicas = true
     node.knownClusterVersion = this.knownClusterVersion
     prepare(node)
     this.withoutCopies.add(node)

@@ -48,14 +48,14 @@ export type KvErrorDetail =
   /** `memoryBytesMax` is the budget of a store in memory. */
   | { readonly code: 'disk_full'; readonly reason: string; readonly memoryBytesMax?: number }
   | { readonly code: 'member_unknown'; readonly name: string }
-  | { readonly code: 'change_refused'; readonly reason: string }
+  | { readonly code: 'change_rejected'; readonly reason: string }
   | { readonly code: 'change_unknown'; readonly reason: string }
   | { readonly code: 'revocation_unconfirmed'; readonly reason: string }
   | { readonly code: 'storage_failed'; readonly reason: string }
   /** No replica can read this key's value. `key` is in readable form. With `cursor`, a scan continues after it. */
   | { readonly code: 'value_lost'; readonly key: string; readonly cursor?: string }
   /** `origin` is undefined if the web page hides its origin. */
-  | { readonly code: 'origin_refused'; readonly origin: string | undefined }
+  | { readonly code: 'origin_rejected'; readonly origin: string | undefined }
   | { readonly code: 'host_unknown'; readonly host: string }
   /** The client has no valid token, and needs one. */
   | { readonly code: 'unauthorized'; readonly reason: string }
@@ -95,12 +95,12 @@ export const outcomeByCode = {
   read_timeout: 'unchanged',
   disk_full: 'unchanged',
   member_unknown: 'unchanged',
-  change_refused: 'unchanged',
+  change_rejected: 'unchanged',
   change_unknown: 'unknown',
   revocation_unconfirmed: 'unknown',
   storage_failed: 'unchanged',
   value_lost: 'unchanged',
-  origin_refused: 'unchanged',
+  origin_rejected: 'unchanged',
   host_unknown: 'unchanged',
   unauthorized: 'unchanged',
   forbidden: 'unchanged',
@@ -188,7 +188,7 @@ export function describeKvError(detail: KvErrorDetail): string {
       return `a disk that the partition needs is nearly full (${detail.reason}); nothing was changed, delete something or free some space`
     case 'member_unknown':
       return `the cluster has no member ${detail.name}; GET /v1/members lists them`
-    case 'change_refused':
+    case 'change_rejected':
       return `the cluster was not changed: ${detail.reason}`
     case 'change_unknown':
       return `the cluster may or may not change: ${detail.reason}; it is safe to retry`
@@ -198,7 +198,7 @@ export function describeKvError(detail: KvErrorDetail): string {
       return `this node's storage failed: ${detail.reason}; try another node`
     case 'value_lost':
       return `the value of ${detail.key} is damaged on every replica; set or delete the key, or restore it from a backup`
-    case 'origin_refused':
+    case 'origin_rejected':
       return detail.origin === undefined
         ? 'web pages that hide their origin (local files, sandboxed pages, Referrer-Policy: no-referrer) may not use this node; only "*" in network.origins in the node\'s configuration allows them'
         : `web pages of ${detail.origin} may not use this node; to allow them, add their origin to network.origins in the node's configuration, or start the node with --origin`

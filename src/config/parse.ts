@@ -60,7 +60,7 @@ export interface CommonSettings {
   /** The bytes of memory that the node may use, Infinity for no limit, or undefined if not given. */
   readonly memoryBytes: number | undefined
   /** Whether the node is a member without replicas. */
-  readonly hasNoCopies: boolean
+  readonly hasNoReplicas: boolean
   readonly tuning: Tuning
 }
 
@@ -151,7 +151,7 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
       connectionsMax: keys['network.client_connections_max']?.value
     },
     memoryBytes: keys['storage.memory']?.value,
-    hasNoCopies: keys['storage.copies']?.value === false,
+    hasNoReplicas: keys['storage.hold_replicas']?.value === false,
     tuning: keys.tuning
   }
 }

@@ -166,9 +166,9 @@ export const SETTINGS = {
     ...text(memorySchema),
     comment: `The memory that each node may use: at least ${MEMORY_MIN_TEXT}, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's container (cgroup), or else unlimited.`
   },
-  'storage.copies': {
+  'storage.hold_replicas': {
     usedIn: 'src/program/start-node.ts',
-    usedAs: 'hasNoCopies',
+    usedAs: 'hasNoReplicas',
     ...boolean,
     default: true,
     comment:

@@ -68,7 +68,7 @@ export type Command =
 
 export type Notice =
   | { readonly kind: 'ready'; readonly addresses: Addresses }
-  | { readonly kind: 'answer'; readonly id: number; readonly result: unknown }
+  | { readonly kind: 'response'; readonly id: number; readonly result: unknown }
   /** A call has failed, or a watch or subscription has ended. */
   | { readonly kind: 'failed'; readonly id: number; readonly failure: Failure }
   | {

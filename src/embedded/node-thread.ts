@@ -287,7 +287,7 @@ export class NodeThread implements Backend {
 
   #receive(notice: Notice): void {
     switch (notice.kind) {
-      case 'answer':
+      case 'response':
         this.#calls.answer(notice.id, notice.result)
         break
       case 'failed':

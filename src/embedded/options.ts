@@ -95,7 +95,7 @@ export interface OpenOptions {
   /** Instead of `listen`: the port for other nodes, at `bind`. */
   readonly p2pPort?: number | undefined
   /**
-   * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`, or `copies: false`. A node that has any
+   * Nodes of the cluster to join, as `HOST:PORT` or multiaddrs. Needs `path`, or `holdReplicas: false`. A node that has any
    * never bootstraps a cluster without `expect`.
    */
   readonly join?: string | readonly string[] | undefined
@@ -115,7 +115,7 @@ export interface OpenOptions {
    * cluster of `join` or `mdns`, stores nothing, and may vanish at any time. It needs neither `path` nor `listen`.
    * Default true.
    */
-  readonly copies?: boolean | undefined
+  readonly holdReplicas?: boolean | undefined
   /** The addresses advertised to other nodes, if not those of `listen`, as behind NAT. */
   readonly announce?: string | readonly string[] | undefined
   /**
@@ -249,10 +249,13 @@ export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions
   }
 }
 
-function checkClock(clock: unknown, { path, copies }: Pick<OpenOptions, 'path' | 'copies'>): TestClock | undefined {
+function checkClock(
+  clock: unknown,
+  { path, holdReplicas }: Pick<OpenOptions, 'path' | 'holdReplicas'>
+): TestClock | undefined {
   if (clock === undefined) return undefined
   if (!(clock instanceof TestClock)) throw mustBe('options.clock', 'a TestClock from gokeydb/testing', clock)
-  if (copies === false)
+  if (holdReplicas === false)
     throw invalidArgument(
       'options.clock',
       'is only for a store in memory, and a member without replicas goes by the time of its cluster'

@@ -150,7 +150,7 @@ export class EventRouter implements PartListener {
     const { nowMs } = this
     this.#parts.peerManager.accepted(peer, hello, nowMs)
     this.#parts.watches.accepted(peer)
-    this.#parts.pubsub.links.accepted(peer, hello.hasNoCopies === true)
+    this.#parts.pubsub.links.accepted(peer, hello.hasNoReplicas === true)
     const member = this.#parts.cluster.memberOf(peer)
     if (member !== undefined) {
       this.#parts.replicas.memberConnected(member, nowMs)

@@ -201,7 +201,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       ...(cluster.map?.members.flatMap(({ peer }) => peer ?? []) ?? [])
     ])
     return {
-      underWay: {
+      inFlight: {
         ...this.parts.gateway.underWay,
         requestsOfOthers: this.parts.receivedRequests.waiting,
         ...this.parts.replicas.underWay,

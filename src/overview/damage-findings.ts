@@ -45,7 +45,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
   const undecided = where('differing', (partition) => !hasTrustedCopy(partition))
   if (undecided !== undefined) {
     yield {
-      code: 'copies_differ',
+      code: 'replicas_differ',
       severity: 'critical',
       what: sentence(
         `the replicas of ${undecided.text} on ${listed(undecided.names)} differ, and no majority tells which is right`
@@ -56,7 +56,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
   const outvoted = where('differing', hasTrustedCopy)
   if (outvoted !== undefined) {
     yield {
-      code: 'copies_outvoted',
+      code: 'replicas_outvoted',
       severity: 'warning',
       what: `${listed(outvoted.names)} ${agreeing(outvoted.names, 'has', 'have')} other data than the majority in ${outvoted.text}.`,
       next: `Those replicas are replaced, and do not count towards the failure tolerance until then. Check the memory and the disk there ${GUIDE}.`
@@ -67,7 +67,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
   const damaged = where('damaged', (each) => having('damaged', each).some((name) => !unmended.includes(name)))
   if (damaged !== undefined) {
     yield {
-      code: 'copies_damaged',
+      code: 'replicas_damaged',
       severity: 'warning',
       what: `${listed(damaged.names)} ${agreeing(damaged.names, 'has', 'have')} damaged or missing data in ${damaged.text}.`,
       next: `The data are fetched from other nodes. Until then, those replicas do not count towards the failure tolerance, so stop no node ${GUIDE}.`

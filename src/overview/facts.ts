@@ -6,20 +6,20 @@ export const COPY_IDLE_MS_MAX = 60_000
 /** A member's own status report, without figures that change constantly. */
 export interface SurveyedFacts extends Pick<
   SurveyedMember,
-  'name' | 'answer' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'
+  'name' | 'response' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'
 > {
   readonly faults?: SurveyedMember['faults']
   /** The member's scrub status. Its age has a resolution of one minute. */
   readonly scrub?: SurveyedMember['scrub']
   readonly isNew?: boolean | undefined
-  readonly copying?: { readonly done: number; readonly total: number; readonly isIdle: boolean } | undefined
+  readonly replicaTransfer?: { readonly done: number; readonly total: number; readonly isIdle: boolean } | undefined
 }
 
 export function surveyedFacts(member: SurveyedMember): SurveyedFacts {
-  const { name, answer, version, ready, freeSpace, cannotReach, isNew, copying, faults, scrub } = member
+  const { name, response, version, ready, freeSpace, cannotReach, isNew, replicaTransfer, faults, scrub } = member
   return {
     name,
-    answer,
+    response,
     version,
     ready,
     freeSpace,
@@ -27,7 +27,11 @@ export function surveyedFacts(member: SurveyedMember): SurveyedFacts {
     isNew,
     faults,
     scrub: scrub && { ...scrub, ageMs: scrub.ageMs - (scrub.ageMs % 60_000) },
-    copying: copying && { done: copying.done, total: copying.total, isIdle: copying.idleMs >= COPY_IDLE_MS_MAX }
+    replicaTransfer: replicaTransfer && {
+      done: replicaTransfer.done,
+      total: replicaTransfer.total,
+      isIdle: replicaTransfer.idleMs >= COPY_IDLE_MS_MAX
+    }
   }
 }
 
@@ -46,5 +50,5 @@ export interface Facts {
   /** Why the running plan makes no progress. Empty if it does. */
   readonly planWaitsFor: string
   /** The status of this node's TLS certificate, if it has one. */
-  readonly certificate: { readonly warning: string | undefined; readonly reloadProblem: string | undefined } | undefined
+  readonly certificate: { readonly warning: string | undefined; readonly reloadError: string | undefined } | undefined
 }

@@ -72,7 +72,7 @@ export function overviewOf(gathered: Facts): Overview {
     ...(state.preferredZone === undefined ? {} : { preferredZone: state.preferredZone }),
     health: { ...health, summary: health.summary + moves.summary },
     members: membersOf(facts, state, partitions, moves),
-    ...(state.withoutCopies && { withoutCopies: state.withoutCopies }),
+    ...(state.withoutCopies && { withoutReplicas: state.withoutCopies }),
     partitions,
     plan: state.plan
   }
@@ -109,7 +109,7 @@ function membersOf(
   return members.map((member) => {
     const { name, http, self, leaving, revoked, zone } = member
     const scrub = scrubs.get(name)
-    const copying = moves.copying.get(name)
+    const replicaTransfer = moves.replicaTransfer.get(name)
     return {
       name,
       health: healthOf(member),
@@ -119,7 +119,7 @@ function membersOf(
       revoked,
       relayed: relayedOf(relayed, name),
       ...(zone === undefined ? {} : { zone }),
-      ...(copying === undefined ? {} : { copying }),
+      ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
       ...(scrub === undefined ? {} : { scrub }),
       replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),
       masters: masters.get(name) ?? 0
@@ -130,8 +130,8 @@ function membersOf(
 /** Findings about the node that serves the request. */
 function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> {
   // A new node serves requests while it waits for its replicas, but tells load balancers and rolling restarts to wait.
-  const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('copies:'))
-  const isCopying = isNew && status.reasons.every((reason) => reason.startsWith('copies: this node is new'))
+  const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('redundancy:'))
+  const isCopying = isNew && status.reasons.every((reason) => reason.startsWith('redundancy: this node is new'))
   if (state === undefined || !(status.ready || isCopying)) {
     yield {
       code: 'not_ready',
@@ -148,12 +148,12 @@ function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> 
       next: sentence(certificate.warning)
     }
   }
-  if (certificate?.reloadProblem !== undefined) {
+  if (certificate?.reloadError !== undefined) {
     yield {
       code: 'certificate_reload',
       severity: 'warning',
       what: `${status.name} cannot use its changed TLS files, and keeps the old ones.`,
-      next: sentence(certificate.reloadProblem)
+      next: sentence(certificate.reloadError)
     }
   }
 }

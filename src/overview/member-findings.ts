@@ -117,7 +117,7 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
       `That is normal for a moment after a start. If it lasts, a disk may have failed: "gokeydb check" on ${them(unready)} says why.`
     )
   }
-  const silent = told.filter(({ name, answer }) => answer === 'silent' && others.has(name))
+  const silent = told.filter(({ name, response }) => response === 'silent' && others.has(name))
   if (silent.length > 0)
     yield warning(
       'member_silent',

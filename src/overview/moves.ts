@@ -3,14 +3,14 @@ import type { Facts } from './facts.js'
 import type { Finding, OverviewMember } from './overview.js'
 import { agreeing, counted, listed } from './words.js'
 
-type Progress = NonNullable<OverviewMember['copying']>
+type Progress = NonNullable<OverviewMember['replicaTransfer']>
 
 /**
  * The running members that are receiving or shedding replicas. Such moves are healthy as long as they make progress.
  */
 export class Moves {
   /** The progress of each member that is receiving replicas, by name. */
-  readonly copying = new Map<string, Progress>()
+  readonly replicaTransfer = new Map<string, Progress>()
   /** New members that have their replicas, and wait until no others are missing. */
   readonly #joining: string[] = []
   readonly #leaving: string[] = []
@@ -21,15 +21,16 @@ export class Moves {
   readonly #isStalled: boolean
 
   constructor({ surveyed }: Facts, { members }: ClusterState) {
-    const told = new Map(surveyed.map(({ name, copying }) => [name, copying]))
+    const told = new Map(surveyed.map(({ name, replicaTransfer }) => [name, replicaTransfer]))
     const idle: boolean[] = []
     for (const { name, running, leaving } of members) {
       if (!running) continue
-      const copying = told.get(name)
-      if (copying !== undefined) idle.push(copying.isIdle)
+      const replicaTransfer = told.get(name)
+      if (replicaTransfer !== undefined) idle.push(replicaTransfer.isIdle)
       if (leaving) this.#leaving.push(name)
-      else if (copying === undefined) continue
-      else if (copying.done < copying.total) this.copying.set(name, { done: copying.done, total: copying.total })
+      else if (replicaTransfer === undefined) continue
+      else if (replicaTransfer.done < replicaTransfer.total)
+        this.replicaTransfer.set(name, { done: replicaTransfer.done, total: replicaTransfer.total })
       else this.#joining.push(name)
     }
     this.#isStalled = idle.length > 0 && idle.every(Boolean)
@@ -37,7 +38,7 @@ export class Moves {
 
   /** Whether a member is receiving replicas, and the moves are making progress. */
   isAdvancing(name: string): boolean {
-    return !this.#isStalled && this.copying.has(name)
+    return !this.#isStalled && this.replicaTransfer.has(name)
   }
 
   /** Sentences for the summary, each after a space. Empty if nothing moves, or if a finding says it. */
@@ -48,7 +49,7 @@ export class Moves {
   *findings(): Iterable<Finding> {
     if (!this.#isStalled) return
     yield {
-      code: 'copying_stalled',
+      code: 'replica_transfer_stalled',
       severity: 'warning',
       what: `No progress for a minute or more: ${this.#clauses.join('; ')}.`,
       next: '"gokeydb members" says what the cluster waits for. Look for full disks and blocked connections, and for "snapshot" in the logs.'
@@ -59,11 +60,11 @@ export class Moves {
     const are = (names: readonly string[], doing: string): string[] =>
       names.length === 0 ? [] : [`${listed(names)} ${agreeing(names, 'is', 'are')} ${doing}`]
     const sum = (field: keyof Progress): number =>
-      [...this.copying.values()].reduce((count, progress) => count + progress[field], 0)
-    const together = this.copying.size > 1 ? ' in all' : ''
+      [...this.replicaTransfer.values()].reduce((count, progress) => count + progress[field], 0)
+    const together = this.replicaTransfer.size > 1 ? ' in all' : ''
     return [
       ...are(
-        [...this.copying.keys()],
+        [...this.replicaTransfer.keys()],
         `receiving replicas, ${sum('done')} of ${counted(sum('total'), 'partition')}${together}`
       ),
       ...are(this.#joining, 'joining'),

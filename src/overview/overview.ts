@@ -44,7 +44,7 @@ export interface OverviewMember extends Pick<
   /** The member's scrubs and repairs, if it has responded. The age has a resolution of one minute. */
   readonly scrub?: NonNullable<SurveyedMember['scrub']>
   /** While the member is receiving replicas: how many it has, and how many it will probably have. */
-  readonly copying?: { readonly done: number; readonly total: number }
+  readonly replicaTransfer?: { readonly done: number; readonly total: number }
 }
 
 export interface OverviewPartition {
@@ -84,7 +84,7 @@ export interface Overview {
    * The names of the members without replicas that this node knows of. Absent if there are none. They do not affect the
    * cluster's health.
    */
-  readonly withoutCopies?: readonly string[]
+  readonly withoutReplicas?: readonly string[]
   readonly partitions: readonly OverviewPartition[]
   /** The running plan or the last one, without its progress, which `GET /v1/cluster/plan` has. */
   readonly plan: { readonly state: PlanReport['state']; readonly from: number; readonly to: number } | undefined

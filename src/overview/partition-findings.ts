@@ -44,7 +44,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
   const reached = state.members.filter(({ running }) => running).length
   if ((lost !== undefined || votes.spare(state.system) < 0) && 2 * reached <= state.members.length) {
     yield {
-      code: 'cut_off',
+      code: 'isolated',
       severity: lost === undefined ? 'warning' : 'critical',
       what: `${status.name} reaches ${reached === 1 ? 'no other member' : `only ${reached} of ${state.members.length} members, itself included`}.`,
       next: 'Either the others are down, or the network is cut and they work without this node. Query another node to find out which.'
@@ -97,7 +97,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
   const full = affected(state, (partition) => votes.spare(partition) >= 0 && votes.spareForWrites(partition) < 0)
   if (full !== undefined) {
     yield {
-      code: 'writes_refused',
+      code: 'writes_rejected',
       severity: 'critical',
       what: sentence(
         `${full.subject('takes', 'take')} no new values, for lack of disk space on ${listed(namesIn(full.partitions, (partition) => partition.full))}`
@@ -137,7 +137,7 @@ export function* safetyFindings(state: ClusterState, votes: Votes, moves: Moves)
   if (behind !== undefined) {
     const names = namesIn(behind.partitions, ({ unavailable }) => unavailable.filter((name) => working.has(name)))
     yield {
-      code: 'copies_unavailable',
+      code: 'replicas_unavailable',
       severity: 'warning',
       what: `${listed(names)} ${agreeing(names, 'runs', 'run')}, but ${agreeing(names, 'its', 'their')} replicas of ${behind.text} lack data or do not respond to the master.`,
       next: 'They catch up by themselves. Replicas that stay unusable are moved to other nodes, if there are any.'

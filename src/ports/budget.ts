@@ -5,7 +5,7 @@ export const RESOURCES = {
   requests: 1,
   lastingRequests: 2,
   bodyBytes: 3,
-  answerBytes: 4,
+  responseBytes: 4,
   redisConnections: 5,
   commandBytes: 6,
   replyBytes: 7,

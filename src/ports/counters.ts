@@ -3,7 +3,7 @@ import type { IntegrityReport } from './scrub.js'
 
 /** The counters and gauges that a node shows in `GET /status`. `src/node/status/counters.ts` collects their values. */
 export interface Counters {
-  readonly requests: { readonly waiting: number; readonly answered: number; readonly failed: number }
+  readonly requests: { readonly waiting: number; readonly succeeded: number; readonly failed: number }
   /**
    * What the node keeps in memory for pending requests and other nodes. If these counts keep growing, there is a memory
    * leak.
@@ -48,7 +48,7 @@ export interface NodeCounts {
    * Counts of requests and other work in progress, keyed by where they wait. Also counts leftover state for peers that
    * the node has otherwise forgotten (those not counted in `peers` below). All counts are 0 when the node is idle.
    */
-  readonly underWay: Readonly<Record<string, number>>
+  readonly inFlight: Readonly<Record<string, number>>
   /** For each kind of state, the number of peers for which it is kept; never above `peers`. */
   readonly perPeer: Readonly<Record<string, number>>
   /**

@@ -2,8 +2,8 @@ import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
 import type {
   AdmissionCommand,
   ClusterMap,
-  CopyFaults,
-  Copying,
+  ReplicaFaults,
+  ReplicaTransfer,
   MapToken,
   NamedClient,
   PlanStage,
@@ -111,7 +111,7 @@ export interface StatusReport extends Counters {
    */
   readonly failureTolerance: number | undefined
   /** Absent unless this node is new, is leaving, or lacks replicas that belong on it. */
-  readonly copying?: Copying
+  readonly replicaTransfer?: ReplicaTransfer
   /** The zones of the members, by name. Absent if no member has one. */
   readonly zones?: readonly ZoneReport[]
 }
@@ -209,7 +209,7 @@ export interface MemberReport {
    */
   readonly replicas: number | undefined
   /** Set for a member without replicas. It has no `memberId`, and is listed only while it is connected to this node. */
-  readonly hasNoCopies?: true
+  readonly hasNoReplicas?: true
 }
 
 export interface PartitionReport {
@@ -232,23 +232,23 @@ export interface PartitionReport {
 
 /**
  * A member's report, plus its reply to `surveyMembers`. The added fields and `localHealth` are undefined unless
- * `answer` is `given`.
+ * `response` is `given`.
  */
 export interface SurveyedMember extends MemberReport {
   /**
-   * A `silent` member did not respond in time: it is busy or unreachable. A member is `not_asked` if it is known to
-   * have died or left, or is not in the cluster map. It is also `not_asked` if the survey had already opened as many
+   * A `silent` member did not respond in time: it is busy or unreachable. A member is `not_queried` if it is known to
+   * have died or left, or is not in the cluster map. It is also `not_queried` if the survey had already opened as many
    * connections as it may.
    */
-  readonly answer: 'given' | 'silent' | 'not_asked'
+  readonly response: 'given' | 'silent' | 'not_queried'
   readonly version: string | undefined
   readonly ready: boolean | undefined
   /** Set if the member serves requests, and is not ready only because it is new and replicas are still missing. */
   readonly isNew?: true
   /** As in `StatusReport`. */
-  readonly copying?: Copying
+  readonly replicaTransfer?: ReplicaTransfer
   /** The ids of the partitions whose replicas on this member are faulty. Absent if there are none. */
-  readonly faults?: CopyFaults
+  readonly faults?: ReplicaFaults
   readonly scrub?: ScrubSummary
   readonly freeSpace: FreeSpace | undefined
   readonly freeBytes: number | undefined
@@ -338,7 +338,7 @@ export interface RequestReport {
    */
   readonly value: string
   /** `unknown` stands for a change for which the map records no request. */
-  readonly source: 'founding' | 'file' | 'command' | 'unknown'
+  readonly source: 'bootstrap' | 'file' | 'command' | 'unknown'
   /** The node whose file was edited, or through which the command was given. */
   readonly node: string | undefined
   /** The source and the node in human-readable form. */

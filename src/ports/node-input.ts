@@ -42,7 +42,7 @@ export type NodeInput =
   /** The disk could not delete a range of keys. */
   | { readonly kind: 'clear-failed'; readonly error: DiskError }
   /** The node begins a graceful stop, and transfers the leadership of its partitions to followers. */
-  | { readonly kind: 'hand-over' }
+  | { readonly kind: 'transfer-leadership' }
   /** The node accepts no more requests, and tells the other members that it is stopping. */
   | { readonly kind: 'announce-stop' }
 

@@ -76,7 +76,7 @@ export interface NodeOptions {
    * Whether this is a member without replicas (`src/node/peers/DESIGN.md`, "Members without replicas"). Its `origin` is
    * then `joiner`, and no earlier process may have had its `peer`.
    */
-  readonly hasNoCopies?: boolean
+  readonly hasNoReplicas?: boolean
   /** `http://HOST:PORT` as announced to other nodes. */
   readonly http: string
   readonly version: string

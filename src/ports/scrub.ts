@@ -32,7 +32,7 @@ export interface ScrubCounts {
   /** How often a bucket of this node was found to differ. */
   readonly differences: number
   /** How often a replica of this node was resynced, because it was outvoted. */
-  readonly refills: number
+  readonly resyncs: number
   /** Damaged records outside the buckets, such as votes and logs, that were written again or dropped. */
   readonly rewritten: number
 }
@@ -67,7 +67,7 @@ export interface ScrubFindingReport extends Pick<ScrubFinding, 'kind' | 'state' 
 export interface ScrubbedMember {
   readonly name: string
   /** An `absent` member is known to be dead, or its disk hangs. A `silent` one did not respond in time. */
-  readonly answer: 'given' | 'silent' | 'absent'
+  readonly response: 'given' | 'silent' | 'absent'
   /** Present if `answer` is `given`. */
   readonly progress?: Omit<ScrubProgress, 'findings'> & { readonly findings: readonly ScrubFindingReport[] }
 }

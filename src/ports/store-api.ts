@@ -72,7 +72,7 @@ export interface RequestTrace {
  * unless the read is `local`.
  */
 export type TransactionAnswer =
-  | (Exclude<TransactionResult, { readonly kind: 'refused' }> & { readonly ageMsMax: number })
+  | (Exclude<TransactionResult, { readonly kind: 'rejected' }> & { readonly ageMsMax: number })
   | Failed
 
 /**

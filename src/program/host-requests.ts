@@ -47,7 +47,7 @@ export class HostRequests {
         call,
         { timeoutMs: Math.max(1, Math.ceil(endMs - nowMs())), consistency },
         (result) => {
-          if (this.#open.delete(id)) this.#send({ kind: 'answer', id, result })
+          if (this.#open.delete(id)) this.#send({ kind: 'response', id, result })
         },
         (detail) => {
           this.#retryOrFail(id, detail, attempt)

@@ -240,12 +240,12 @@ const entryOf = ({ key, revision, value, type, expiresAtMs }: ScannedKey): Host.
 const membersOf = (api: NodeApi): Host.Member[] =>
   api
     .members()
-    .map(({ name, peer, health, leaving, hasNoCopies, zone, multiaddrs, http }) => ({
+    .map(({ name, peer, health, leaving, hasNoReplicas, zone, multiaddrs, http }) => ({
       name,
       peer,
       health,
       leaving,
-      ...(hasNoCopies && { hasNoCopies }),
+      ...(hasNoReplicas && { hasNoReplicas }),
       ...(zone === undefined ? {} : { zone }),
       multiaddrs,
       url: http === '' ? undefined : http

@@ -19,7 +19,7 @@ export const nodeOptionsOf = (
   mdns: settings.hasMdns,
   hasSecret:
     settings.secret !== undefined && (settings.fallback === undefined || settings.fallback.secret !== undefined),
-  hasNoCopies: settings.hasNoCopies,
+  hasNoReplicas: settings.hasNoReplicas,
   zone: settings.zone,
   preferredZone: settings.preferredZone,
   memoryBytes: settings.memoryBytes === Infinity ? undefined : settings.memoryBytes,
@@ -44,7 +44,7 @@ export const configurationOf = (settings: StartSettings, before: string | undefi
 /** How the node bootstraps or joins its cluster. `before` is as for `configurationOf`. */
 export function originOf(settings: StartSettings, before: string | undefined): NodeOrigin {
   const { nodes, partitions, groups, replicas, signature } = settings
-  if (settings.hasNoCopies) return { kind: 'joiner' }
+  if (settings.hasNoReplicas) return { kind: 'joiner' }
   if (signature !== undefined)
     return { kind: 'named', peers: nodes, partitions, groups, replicas, configuration: signature }
   const { expectedCount: count, invite } = settings

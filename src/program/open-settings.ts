@@ -35,10 +35,10 @@ export function openSettings(options: Given): NodeSettings {
   const has = (name: string): boolean => [given.get(name) ?? []].flat().length > 0
   const hasMdns = checkFlag('options.mdns', given.get('mdns'))
   const peerOption = ['join', 'listen', 'p2pPort'].find(has) ?? (hasMdns ? 'mdns' : undefined)
-  if (peerOption !== undefined && !has('path') && given.get('copies') !== false)
+  if (peerOption !== undefined && !has('path') && given.get('holdReplicas') !== false)
     throw invalidArgument(
       `options.${peerOption}`,
-      'needs options.path: a member that forgets its votes and writes at a restart would endanger the data of the others; with options.copies false it has none'
+      'needs options.path: a member that forgets its votes and writes at a restart would endanger the data of the others; with options.holdReplicas false it has none'
     )
   if (peerOption === undefined && has('announce'))
     throw invalidArgument('options.announce', 'needs options.listen: this node has no port for other nodes')

@@ -108,22 +108,22 @@ async function open(
   }
   // A member without replicas is a new node at each start. No member would notice if its disk were rolled back or
   // copied, and it would then reuse the sequence numbers of its writes.
-  const { hasNoCopies } = settings
-  if (hasNoCopies && settings.isInMemory !== true) await refuseCopies(settings.dataDirectory, log)
-  const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true || hasNoCopies
+  const { hasNoReplicas } = settings
+  if (hasNoReplicas && settings.isInMemory !== true) await refuseCopies(settings.dataDirectory, log)
+  const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true || hasNoReplicas
     ? openMemoryDirectory(claim, settings.memoryBytes)
     : openDataDirectory(settings.dataDirectory, claim, log))
   undo.push(() => disk.close())
   const [files, tuning] =
     disk instanceof MemoryDisk ? [undefined, tuningInMemory(claim.tuning, disk)] : [disk, claim.tuning]
   const origin = originOf(settings, configurationBefore)
-  const isAlone = settings.listen.length === 0 && !hasNoCopies
+  const isAlone = settings.listen.length === 0 && !hasNoReplicas
   if (isAlone && needsPeers(boot, origin))
     throw new Error(`the node in ${settings.dataDirectory} belongs to a cluster with other nodes, so it needs "listen"`)
   const invite =
     settings.invite &&
     (await takeInvite(settings.invite, {
-      directory: hasNoCopies ? undefined : settings.dataDirectory,
+      directory: hasNoReplicas ? undefined : settings.dataDirectory,
       peer: identity.peer,
       clusterId: boot.node.clusterId
     }))
@@ -240,7 +240,7 @@ async function open(
       started.drain()
       clients.drain()
     },
-    leave: async () => (hasNoCopies ? undefined : await leaveCluster({ api, peer: identity.peer }, departure.signal)),
+    leave: async () => (hasNoReplicas ? undefined : await leaveCluster({ api, peer: identity.peer }, departure.signal)),
     stop: () => {
       stopping ??= stopNode(started, clients, undo, log)
       return stopping

@@ -53,7 +53,7 @@ suite('advice below the table of members', ({ test }) => {
 
   test("does not say that a node may be lost below a new node's warning that replicas are missing", () => {
     for (const missingCopies of [undefined, 2]) {
-      const reasons = [`copies: ${newcomerText(missingCopies)}`] // the node's own text, because the advice recognises it by its first words
+      const reasons = [`redundancy: ${newcomerText(missingCopies)}`] // the node's own text, because the advice recognises it by its first words
       expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), [
         'wait until a is ready before you stop or replace another node'
       ])

@@ -143,12 +143,12 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
       problemsOf([...ANY_PORTS, ...nodes.flatMap((node) => ['--join', addressOf(node)])], withDisk({}), environment)
     try {
       expect.is(await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'right' }), '')
-      expect.is(await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'wrong' }), 'critical secret_refused')
+      expect.is(await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'wrong' }), 'critical secret_rejected')
       expect.is(
         await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'next', GOKEYDB_CLUSTER_FALLBACK_SECRET: 'right' }),
         'warning secret_changing'
       )
-      expect.is(await joining([guarded, open], {}), 'warning secret_refused')
+      expect.is(await joining([guarded, open], {}), 'warning secret_rejected')
       expect.equal([guarded.inputs, open.inputs], [[], []])
     } finally {
       await stopTestNodes()
@@ -281,7 +281,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
 
 suite('gokeydb doctor, with an address', ({ test }) => {
   test('is critical if no node responds, or the node rejects the request', async () => {
-    expect.is(await problemsOf([String(await freePorts(1))]), 'critical no_answer')
+    expect.is(await problemsOf([String(await freePorts(1))]), 'critical no_response')
     await answering(
       () => [401, { error: { message: 'no' } }],
       async (url) => {
@@ -319,7 +319,7 @@ suite('gokeydb doctor, with an address', ({ test }) => {
       'GET /v1/members?verbose': {
         members: [
           { name: 'a', self: true, health: 'alive', multiaddrs },
-          { name: 'b', health: 'alive', multiaddrs: [], answer: 'given', cannotReach: ['a'] }
+          { name: 'b', health: 'alive', multiaddrs: [], response: 'given', cannotReach: ['a'] }
         ]
       }
     }

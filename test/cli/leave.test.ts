@@ -252,7 +252,7 @@ suite('gokeydb leave', ({ test }) => {
 
   test('a rejection is shown with the message of the node', async () => {
     await answeringInTurn(
-      [members(), [409, { error: { code: 'change_refused', message: 'the cluster was not changed: why' } }]],
+      [members(), [409, { error: { code: 'change_rejected', message: 'the cluster was not changed: why' } }]],
       async (url) => {
         expect.equal(await said(url), ['failed: the cluster was not changed: why'])
       }

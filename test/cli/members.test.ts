@@ -16,14 +16,14 @@ const MEMBER = {
   self: true,
   rttMs: null,
   localHealth: 0,
-  answer: 'given',
+  response: 'given',
   version: '0.1.0',
   ready: true,
   freeSpace: 'ample',
   freeBytes: 3 * 2 ** 29
 }
 
-const UNTOLD = { answer: 'silent', version: null, ready: null, freeSpace: null, freeBytes: null, localHealth: null }
+const UNTOLD = { response: 'silent', version: null, ready: null, freeSpace: null, freeBytes: null, localHealth: null }
 
 const answered = (status: number, body: string, use: (url: string) => Promise<void>): Promise<void> =>
   answering(() => [status, body], use)
@@ -111,7 +111,7 @@ suite('gokeydb members', ({ test }) => {
       MEMBER,
       { ...other, name: 'b', ...UNTOLD },
       { ...other, name: 'c', freeSpace: 'none', freeBytes: 0, ready: false },
-      { ...other, name: 'd', ...UNTOLD, answer: 'not_asked' }
+      { ...other, name: 'd', ...UNTOLD, response: 'not_queried' }
     ]
     const advice = [
       'b did not respond in time: it may be busy or lost',
@@ -132,7 +132,7 @@ suite('gokeydb members', ({ test }) => {
   test('names the member to restart once, if the cluster follows an older file, whether the queried node is ready or not', async () => {
     // test/node/succession.test.ts checks that the node uses these first words.
     const detail = 'the cluster follows an older file; restart a'
-    for (const reasons of [[], [`copies: ${detail}`]]) {
+    for (const reasons of [[], [`redundancy: ${detail}`]]) {
       await answered(
         200,
         JSON.stringify({ members: [MEMBER], reasons, checks: [{ detail: 'running' }, { detail }] }),

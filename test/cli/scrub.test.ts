@@ -21,7 +21,7 @@ function scrubbed(...answers: Array<Partial<MemberProgress> | 'silent' | 'absent
   let nowMs = 0
   const members = answers.map((answer, at) => ({
     name: 'abcde'.charAt(at),
-    ...(typeof answer === 'string' ? { answer } : { answer: 'given', progress: { ...DONE, ...answer } })
+    ...(typeof answer === 'string' ? { response: answer } : { response: 'given', progress: { ...DONE, ...answer } })
   }))
   const ask = (path: string): Promise<{ status: number; body: object }> => {
     expect.is(path, nowMs === 0 ? '/v1/cluster/scrub' : '/v1/cluster/scrub?run=7')

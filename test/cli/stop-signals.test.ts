@@ -172,7 +172,7 @@ suite('the shutdown of a node', ({ test }) => {
   test('is an ordinary stop if the cluster does not let the node leave', () => {
     const it = new Process(true)
     it.stopSignals.signal('SIGTERM')
-    it.decide({ code: 'change_refused', reason: 'too few' })
+    it.decide({ code: 'change_rejected', reason: 'too few' })
     expect.equal(it.events, [LEAVES, 'leave', STAYS, 'stop'])
   })
 

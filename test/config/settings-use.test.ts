@@ -21,7 +21,7 @@ const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'cluster.prefer_zone': 'west',
   'storage.path': './other',
   'storage.memory': '2GiB',
-  'storage.copies': false,
+  'storage.hold_replicas': false,
   'network.hosts': { node1: '10.0.0.1', node2: '10.0.0.2' },
   'network.port': 7000,
   'network.p2p_port': 7000,

@@ -41,7 +41,7 @@ suite('embedded members', ({ test }) => {
       const first = await open({ path: temporaryDirectory(), listen: '127.0.0.1:0', partitions: 1 })
       const all = [first]
       try {
-        await rejects(first.leave(), 'change_refused', /last member/)
+        await rejects(first.leave(), 'change_rejected', /last member/)
         await first.set('key', 'kept')
         const second = await open({ path: temporaryDirectory(), join: first.multiaddrs, leaveOnClose: true })
         all.push(second)
@@ -74,10 +74,10 @@ suite('embedded members', ({ test }) => {
         partitions: 2,
         logger
       })
-      const joining = { join: first.multiaddrs, secret: 's', copies: false }
+      const joining = { join: first.multiaddrs, secret: 's', holdReplicas: false }
       const names = async (): Promise<string> => (await first.members()).map(({ name }) => name).join()
       try {
-        await rejects(open({ copies: false }), 'invalid_argument', /options\.copies.*add options\.join/)
+        await rejects(open({ holdReplicas: false }), 'invalid_argument', /options\.holdReplicas.*add options\.join/)
         const app = await open({ ...joining, name: 'app', port: 0 })
         try {
           expect.equal(app.multiaddrs, [])
@@ -95,11 +95,11 @@ suite('embedded members', ({ test }) => {
           })
           expect.is(await names(), 'app,first')
           expect.equal(
-            (await app.members()).map(({ hasNoCopies }) => hasNoCopies),
+            (await app.members()).map(({ hasNoReplicas }) => hasNoReplicas),
             [true, undefined]
           )
           for (const { url = '' } of [first, app])
-            expect.match(JSON.stringify(await json(url, '/v1/overview')), /"withoutCopies":\["app"\]/)
+            expect.match(JSON.stringify(await json(url, '/v1/overview')), /"withoutReplicas":\["app"\]/)
           expect.match(JSON.stringify(await json(app.url ?? '', '/v1/health')), /"status":"ok"/)
         } finally {
           await app.close()

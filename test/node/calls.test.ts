@@ -50,11 +50,11 @@ suite('calls between nodes', ({ test }) => {
       answer() {}
     })
     const refusals: unknown[] = []
-    question.ask({ file: undefined }, 1000, 0, (found) => refusals.push(found?.refusal))
+    question.ask({ file: undefined }, 1000, 0, (found) => refusals.push(found?.rejection))
     calls.tick(0)
     const { id } = sent[0] as { readonly id: number }
-    const reply = (from: number, replyId: number, refusal: string): void =>
-      calls.step(peerOf(from), { kind: 'settings-reply', id: replyId, epoch: toEpoch(1), requests: [], refusal }, 1)
+    const reply = (from: number, replyId: number, rejection: string): void =>
+      calls.step(peerOf(from), { kind: 'settings-reply', id: replyId, epoch: toEpoch(1), requests: [], rejection }, 1)
     reply(10, id, 'from a non-member')
     reply(2, id + 1, 'to another request')
     reply(2, id, 'first')

@@ -177,9 +177,9 @@ suite('map changes that clients request', ({ test }) => {
     const nodes = new Nodes()
     nodes.objection = 'too few are there'
     const { answers } = nodes.ask(1, 2)
-    expect.equal(answers, [{ kind: 'refused', code: 'placement_impossible', reason: 'too few are there' }])
+    expect.equal(answers, [{ kind: 'rejected', code: 'placement_impossible', reason: 'too few are there' }])
     nodes.objection = undefined
-    expect.is(nodes.ask(1, 9).answers[0]?.kind, 'refused')
+    expect.is(nodes.ask(1, 9).answers[0]?.kind, 'rejected')
     nodes.calls
       .get(nodes.at(1))
       ?.step(peerOf(2), { kind: 'change-request', id: 7, command: { kind: 'remove', member: toMemberId(4) } }, 0)

@@ -146,9 +146,9 @@ suite('the estimate of the time', ({ test }) => {
   })
 
   test('ignores a response that took more than two seconds, or whose request time is in the future', () => {
-    const counts = [7999, 8000, 10_001].map((askedMs) => {
+    const counts = [7999, 8000, 10_001].map((requestedMs) => {
       const time = new ClusterTime({ offsetMs: () => 0 }, silentLogger, { peer: peerId(0), tuning: defaultTuning })
-      time.heard(peerId(1), { askedMs, clockMs: HOUR_MS }, 10_000)
+      time.heard(peerId(1), { requestedMs, clockMs: HOUR_MS }, 10_000)
       return time.readingCount
     })
     expect.equal(counts, [0, 1, 0])

@@ -204,7 +204,7 @@ suite('the cluster version in an upgrade', ({ test }) => {
       const isMember = mapOn(world, 'a').members.some(({ name }) => name === 'x')
       expect.is(versionAt(world, 'a')?.current, isMember ? 1 : KNOWN)
       if (!isMember) expect.match(reasonsAt(world, 'x'), /upgrade (x|this node)/)
-      outcomes.add(isMember ? 'admitted' : 'refused')
+      outcomes.add(isMember ? 'admitted' : 'rejected')
     }
     expect.is(outcomes.size, 2, 'both sides of the race were seen')
   })

@@ -94,7 +94,7 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
     await world.run(25_000) // until the other nodes know that the disk hangs
     const answers = askToGo(world, 'd')
     expect.ok(await world.until(() => answers.length > 0, 10_000))
-    expect.is(answers[0]?.code, 'change_refused')
+    expect.is(answers[0]?.code, 'change_rejected')
     disk.stall(false)
     await world.run(2000)
     expect.is(isLeaving(world, 'd'), false)

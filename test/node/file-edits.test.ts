@@ -114,7 +114,7 @@ suite('edits of files, and commands', ({ test }) => {
       settings.map(({ value, origin, file }) => [value, origin?.source, origin?.node, file]),
       [
         ['nodes: 8', 'command', 'n1', 'nodes: 2'],
-        ['replicas: 3', 'founding', undefined, 'replicas: 3']
+        ['replicas: 3', 'bootstrap', undefined, 'replicas: 3']
       ]
     )
     expect.equal(
@@ -194,7 +194,7 @@ suite('edits of files, and commands', ({ test }) => {
         ?.partitions.map(({ replicas }) => replicas),
       groups
     )
-    expect.is((await nodes.report('n3')).settings[1]?.origin?.source, 'founding')
+    expect.is((await nodes.report('n3')).settings[1]?.origin?.source, 'bootstrap')
   })
 
   test('an edit is taken back if the file is restored before the node has received the response', async () => {

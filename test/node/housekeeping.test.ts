@@ -41,7 +41,7 @@ suite('housekeeping', ({ test }) => {
 
   test('a timer, or any input other than data traffic, is followed by housekeeping at once', () => {
     const { housekeeping, ticks } = afterTurns([1, 2, 3, 4, 11])
-    housekeeping.turn([...FLUSHED, { kind: 'hand-over' }], 12)
+    housekeeping.turn([...FLUSHED, { kind: 'transfer-leadership' }], 12)
     housekeeping.turn([], 13)
     expect.equal(ticks.slice(-2), [12, 13])
   })

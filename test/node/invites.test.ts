@@ -229,13 +229,13 @@ suite('a revoked node', ({ test }) => {
     await world.run(100)
     expect.match(
       await revoke(world, 'a', 'b'),
-      /^change_refused without b, the cluster map has no quorum. First start c.*--force/
+      /^change_rejected without b, the cluster map has no quorum. First start c.*--force/
     )
     expect.is(
       await revoke(world, 'a', 'a'),
-      'change_refused a node cannot revoke itself: send the request to another member'
+      'change_rejected a node cannot revoke itself: send the request to another member'
     )
-    expect.match(await revoke(world, 'a', 'x'), /^change_refused no known node has the name x/)
+    expect.match(await revoke(world, 'a', 'x'), /^change_rejected no known node has the name x/)
     expect.is(await revoke(world, 'a', 'b', true), 'done')
     expect.equal(
       [

@@ -8,7 +8,7 @@ import { setOf, text, transact } from './watch-client.js'
 
 const topicOf = (name: string): Topic => ({ kind: /[*?[]/.test(name) ? 'pattern' : 'channel', name: Buffer.from(name) })
 const pubsubAt = (world: World, at: string): PubSubApi => world.node(at).driver?.pubsub as PubSubApi
-const watchCount = (world: World, at: string): number | undefined => world.node(at).driver?.counts().underWay.watches
+const watchCount = (world: World, at: string): number | undefined => world.node(at).driver?.counts().inFlight.watches
 
 class Listener implements Subscriber {
   /** The received messages, each as `channel payload`. */

@@ -13,7 +13,7 @@ const step = (text: string): ProgramStep => ({
   isTransaction: false,
   checks: [],
   tag: undefined,
-  answers: []
+  originReplies: []
 })
 
 /** Runs a script that pushes and then throws, between two other pushes. */

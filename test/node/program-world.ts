@@ -11,7 +11,7 @@ export const stepOf = (words: string[]): ProgramStep => ({
   isTransaction: false,
   checks: [],
   tag: undefined,
-  answers: []
+  originReplies: []
 })
 export const replyOf = (answer: ProgramAnswer): Reply =>
   answer.kind === 'ran' ? decodeReply(answer.replies[0] ?? '') : answer.detail.code

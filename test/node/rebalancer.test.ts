@@ -222,9 +222,9 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
       const world = await grown('refused', ['a', 'b', 'c'])
       await settles(world, { a: 4, b: 4, c: 4 })
       const failure = await ask(world, 'b', 'a')
-      expect.is(failure?.code, 'change_refused')
+      expect.is(failure?.code, 'change_rejected')
       expect.match(
-        failure?.code === 'change_refused' ? failure.reason : '',
+        failure?.code === 'change_rejected' ? failure.reason : '',
         /every partition should have 3 replicas, each on another member, and without a there would be only 2/
       )
       expect.is((await ask(world, 'b', 'nobody'))?.code, 'member_unknown')
@@ -248,7 +248,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
       )
       const gone = await ask(world, 'b', 'a')
       expect.match(
-        gone?.code === 'change_refused' ? gone.reason : '',
+        gone?.code === 'change_rejected' ? gone.reason : '',
         /only 2 of 3 replicas of each partition could be placed, since d cannot be reached/
       )
     },

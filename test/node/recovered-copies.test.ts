@@ -11,7 +11,7 @@ import {
 import type { BucketRange, MemberId } from '../../src/base/index.js'
 import { foundMap, partitionById } from '../../src/core/cluster-map/index.js'
 import { Recovery } from '../../src/node/coordinator/recovery.js'
-import type { ClusterMap, GroupCopy, MapCommand } from '../../protocols/cluster/index.js'
+import type { ClusterMap, GroupReplica, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { fakeCalls, fakeContext } from './fake-context.js'
@@ -31,7 +31,7 @@ const ALL: BucketRange = { first: toBucket(0), last: toBucket(1023) }
 const LOST = [toMemberId(3), toMemberId(4)]
 
 /** A reported replica of a partition whose voters are member 1 and the lost members. */
-const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupCopy => ({
+const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupReplica => ({
   partition: toPartitionId(partition),
   term: toTerm(1),
   lastTerm: toTerm(1),
@@ -51,7 +51,7 @@ const rangeOf = (partition: number): BucketRange => partitionById(MAP, toPartiti
  * whose replica is used, the partition's last hash bucket]. The third value is 'empty' if the partition starts without
  * data.
  */
-const decided = (...copies: ReadonlyArray<readonly GroupCopy[]>): unknown[] => decidedOn({}, ...copies)
+const decided = (...copies: ReadonlyArray<readonly GroupReplica[]>): unknown[] => decidedOn({}, ...copies)
 
 function decidedOn(
   {
@@ -59,11 +59,11 @@ function decidedOn(
     lost = LOST,
     dies
   }: { readonly map?: ClusterMap; readonly lost?: readonly MemberId[]; readonly dies?: MemberId },
-  ...copies: ReadonlyArray<readonly GroupCopy[]>
+  ...copies: ReadonlyArray<readonly GroupReplica[]>
 ): unknown[] {
   const calls = fakeCalls({
     send: (_, message) => {
-      if (message.kind === 'copies-request') id = message.id
+      if (message.kind === 'replicas-request') id = message.id
       return true
     }
   })
@@ -81,7 +81,7 @@ function decidedOn(
   const command: MapCommand & { readonly kind: 'recover' } = { kind: 'recover', lost, groups: [] }
   recovery.isOpen(map, command, 0)
   copies.forEach((held, place) => {
-    calls.step(peerOf(place + 1), { kind: 'copies-reply', id, epoch: toEpoch(1), copies: held }, 0)
+    calls.step(peerOf(place + 1), { kind: 'replicas-reply', id, epoch: toEpoch(1), replicas: held }, 0)
   })
   if (dies !== undefined) gone.add(dies)
   recovery.isOpen(map, command, 1)
@@ -212,7 +212,7 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
     const present = new Set([1, 2, 3, 4].map(toMemberId))
     const calls = fakeCalls({
       send: (_, message) => {
-        if (message.kind === 'copies-request') id = message.id
+        if (message.kind === 'replicas-request') id = message.id
         return true
       }
     })
@@ -228,15 +228,15 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
     const command: MapCommand & { readonly kind: 'recover' } = { kind: 'recover', lost: [toMemberId(4)], groups: [] }
     const report = (master: number, nowMs: number): void => {
       for (const member of [1, 2, 3]) {
-        const copies =
+        const replicas =
           member === 3
             ? []
-            : MAP.partitions.map((each): GroupCopy => ({
+            : MAP.partitions.map((each): GroupReplica => ({
                 ...copy(each.id, each.range),
                 voters: [1, 2, 4].map(toMemberId),
                 isMaster: member === master
               }))
-        calls.step(peerOf(member), { kind: 'copies-reply', id, epoch: toEpoch(1), copies }, nowMs)
+        calls.step(peerOf(member), { kind: 'replicas-reply', id, epoch: toEpoch(1), replicas }, nowMs)
       }
     }
     recovery.isOpen(MAP, command, 0)

@@ -316,7 +316,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       let count = 0
       const calls = fakeCalls({
         send: (_peers, message) => {
-          if (message.kind === 'copies-request') questionId = message.id
+          if (message.kind === 'replicas-request') questionId = message.id
           return true
         }
       })
@@ -338,7 +338,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       recovery.recoverMap(command, 0)
       calls.step(
         peerOf(other),
-        { kind: 'copies-reply', id: questionId, epoch: toEpoch(map.epoch + lead), copies: [] },
+        { kind: 'replicas-reply', id: questionId, epoch: toEpoch(map.epoch + lead), replicas: [] },
         10
       )
       recovery.recoverMap(command, 20)

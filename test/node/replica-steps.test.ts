@@ -65,8 +65,8 @@ function step({
   })
   return found === undefined
     ? 'nothing'
-    : found.kind === 'hand-over'
-      ? `hand-over ${found.to}`
+    : found.kind === 'transfer-leadership'
+      ? `transfer-leadership ${found.to}`
       : `${found.kind} ${found.member}`
 }
 
@@ -128,7 +128,7 @@ suite('one safe step towards the desired replicas', ({ test }) => {
     [
       'hands the mastership over to the promoted successor of a master that is to be a learner',
       { voters: [1, 2], desired: [2, 1] },
-      'hand-over 2'
+      'transfer-leadership 2'
     ],
     [
       'lets an only voter keep all votes until the new replicas are complete: with two voters, the loss of either would stop the group',
@@ -236,21 +236,21 @@ suite('one safe step towards the desired replicas', ({ test }) => {
       { voters: [1, 2, 3], desired: [1, 2], gone: [3] },
       'remove 3'
     ],
-    ['lets an undesired master hand over last', { voters: [1, 2, 3, 4], desired: [2, 3, 4] }, 'hand-over 2'],
+    ['lets an undesired master hand over last', { voters: [1, 2, 3, 4], desired: [2, 3, 4] }, 'transfer-leadership 2'],
     [
       'hands over to a member that has caught up',
       { voters: [1, 2, 3, 4], desired: [2, 3, 4], behind: [2] },
-      'hand-over 3'
+      'transfer-leadership 3'
     ],
     [
       'hands over to a member whose node keeps up',
       { voters: [1, 2, 3, 4], desired: [2, 3, 4], unfit: [2, 3] },
-      'hand-over 4'
+      'transfer-leadership 4'
     ],
     [
       'hands over to a slow node if there is no other',
       { voters: [1, 2, 3, 4], desired: [2, 3, 4], unfit: [2, 3, 4] },
-      'hand-over 2'
+      'transfer-leadership 2'
     ],
     ['removes other undesired voters before the master', { voters: [1, 2, 3, 4, 5], desired: [2, 3, 4] }, 'remove 5'],
     [
@@ -324,7 +324,7 @@ suite('one safe step towards the desired replicas', ({ test }) => {
         const without = (numbers: number[], number: number): number[] => numbers.filter((each) => each !== number)
         for (let steps = 0; ; steps++) {
           const taken = step({ voters, learners, desired })
-          if (taken === 'nothing' || taken.startsWith('hand-over')) break
+          if (taken === 'nothing' || taken.startsWith('transfer-leadership')) break
           const [kind, number] = [taken.split(' ')[0], Number(taken.split(' ')[1])]
           if (kind === 'add-learner') learners = [...learners, number]
           else if (kind === 'promote') [voters, learners] = [[...voters, number], without(learners, number)]

@@ -145,7 +145,7 @@ suite('a node that has missed a revocation', ({ test }) => {
     }
     expect.equal(
       [await outcomes(world, 'c', [recover], 'web'), await outcomes(world, 'c', [recover])],
-      [['change_refused'], ['done']]
+      [['change_rejected'], ['done']]
     )
   })
 
@@ -240,7 +240,7 @@ suite('a revocation by name', ({ test }) => {
       await world.until(() => world.node('c').driver !== undefined, 1000)
       expect.equal(
         [await outcomes(world, 'c', [revoke('web')]), await outcomes(world, 'c', [revoke('web')])],
-        [['change_refused'], ['done']]
+        [['change_rejected'], ['done']]
       )
       expect.is(mapOn(world, 'a').tokens, undefined)
     })

@@ -103,8 +103,8 @@ suite('scaling', ({ test }) => {
     const world = await grown('refused', 'ab', 2)
     const refused = async (at: string, what: number | 'cancel', reason: RegExp): Promise<void> => {
       const failure = await ask(world, at, what)
-      expect.is(failure?.code, 'change_refused')
-      expect.match(failure?.code === 'change_refused' ? failure.reason : '', reason)
+      expect.is(failure?.code, 'change_rejected')
+      expect.match(failure?.code === 'change_rejected' ? failure.reason : '', reason)
     }
     for (const [at, count] of [
       ['a', 3],
@@ -131,7 +131,7 @@ suite('scaling', ({ test }) => {
       expect.is(await ask(world, 'a', 16), undefined)
       const failure = await ask(world, 'b', 4)
       expect.match(
-        failure?.code === 'change_refused' ? failure.reason : '',
+        failure?.code === 'change_rejected' ? failure.reason : '',
         /already scaling to 16 partitions; let that end, or cancel it first/
       )
       expect.is(await ask(world, 'c', 16), undefined, 'the same plan again is accepted')

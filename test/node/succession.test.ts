@@ -292,7 +292,7 @@ suite('a member that was declared lost', ({ test }) => {
       await world.run(10_000)
       const answer = await declareGone(world, 'c')
       expect.match(
-        answer?.code === 'change_refused' ? answer.reason : '',
+        answer?.code === 'change_rejected' ? answer.reason : '',
         /^b, c cannot be reached, .* start one again, with the disk it had, or if none of their disks can be read any more: gokeydb recover HOST:PORT --lost b,c$/
       )
       world.start('b')

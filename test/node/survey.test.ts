@@ -213,7 +213,7 @@ suite('a survey of the members', ({ test }) => {
     world.node('f').driver?.drain()
     const members = await membersAt(world, 'j1', 50)
     expect.equal(
-      members.map(({ answer, version, localHealth }) => [answer, version, localHealth]),
+      members.map(({ response, version, localHealth }) => [response, version, localHealth]),
       members.map(() => ['given', '0.0.0', 0])
     )
     expect.equal(
@@ -242,7 +242,7 @@ suite('a survey of the members', ({ test }) => {
     expect.equal([reports.length, new Set(reports).size], [100, 1])
     const shown = reports[0]
       ?.filter(({ name }) => name >= 'e')
-      .map(({ name, answer, version }) => `${name} ${answer} ${version}`)
+      .map(({ name, response, version }) => `${name} ${response} ${version}`)
     expect.equal(shown, ['j1 given 0.0.0', 'e given 0.0.0', 'f silent undefined'], 'the late responses change nothing')
     expect.is(leftBehind(driver?.counts()), '')
   })
@@ -278,7 +278,7 @@ suite('surveys', ({ test }) => {
     for (let i = 0; i < 10; i++) {
       const old = (await membersAt(world, 'j1')).find(({ name }) => name === 'a')
       expect.equal(
-        [old?.health, old?.reached, old?.answer, old?.version, old?.freeSpace],
+        [old?.health, old?.reached, old?.response, old?.version, old?.freeSpace],
         ['alive', true, 'silent', undefined, undefined]
       )
     }
@@ -293,7 +293,7 @@ suite('surveys', ({ test }) => {
     expect.equal(mastersIn(await partitionsAt(world, 'j54')), confirmed(world))
     const before = connectionCount()
     const givenCount = async (): Promise<number> =>
-      (await membersAt(world, 'j54')).filter(({ answer }) => answer === 'given').length
+      (await membersAt(world, 'j54')).filter(({ response }) => response === 'given').length
     expect.ok(1 + before + SURVEY_DIALS_MAX < 60, `${before} connections are few enough for the limit to matter`)
     expect.is(await givenCount(), 1 + before + SURVEY_DIALS_MAX)
     await givenCount()

@@ -50,7 +50,7 @@ suite('tokens in the cluster map', ({ test }) => {
       ['done', 'web']
     )
     expect.ok(await world.until(() => everywhere(world, 'web'), 2000))
-    expect.is(await change(world, 'b', { kind: 'add', token: tokenOf('web', 2) }), 'change_refused')
+    expect.is(await change(world, 'b', { kind: 'add', token: tokenOf('web', 2) }), 'change_rejected')
     expect.is(await change(world, 'b', { kind: 'add', token: tokenOf('web 2', 2) }), 'bad_request')
     await world.run(100)
     for (const name of 'abcdefg') world.crash(name)

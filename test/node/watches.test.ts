@@ -101,7 +101,7 @@ suite('watches: what a reader gets', ({ test }) => {
         () =>
           world
             .running()
-            .every(({ driver }) => Object.values(driver?.counts().underWay ?? {}).every((count) => count === 0)),
+            .every(({ driver }) => Object.values(driver?.counts().inFlight ?? {}).every((count) => count === 0)),
         5000
       )
     )

@@ -136,7 +136,7 @@ suite('members without replicas', ({ test }) => {
       slave.driver?.partitions().some(({ role }) => role === 'master'),
       false
     )
-    const thief = await connect(world, 'c', peerOf('thief'), { hasNoCopies: true })
+    const thief = await connect(world, 'c', peerOf('thief'), { hasNoReplicas: true })
     await started(world, 'stolen')
     for (const name of 'ab') world.network.cut(world.node(name).address, slave.address)
     expect.is(await revoke(world, 'a', 'stolen'), 'done')

@@ -18,15 +18,15 @@ const doubtful = withPartition(withMembers(seven, 'n2', DEAD), 0, { unavailable:
 const { status } = factsOf(seven)
 const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Facts['surveyed'][number] => ({
   name,
-  answer: 'given',
+  response: 'given',
   version: '1.0.0',
   ready: true,
   freeSpace: 'ample',
   cannotReach: [],
   ...said
 })
-const copying = (name: string, isIdle: boolean): Facts['surveyed'][number] =>
-  told(name, { ready: false, isNew: true, copying: { done: 1, total: 2, isIdle } })
+const replicaTransfer = (name: string, isIdle: boolean): Facts['surveyed'][number] =>
+  told(name, { ready: false, isNew: true, replicaTransfer: { done: 1, total: 2, isIdle } })
 const faulty = (name: string, kind: 'damaged' | 'lost' | 'differing'): Facts['surveyed'][number] =>
   told(name, { faults: { damaged: [], lost: [], differing: [], [kind]: [toPartitionId(0)] } })
 const scrubbed = (ageDays: number, intervalDays: number, hasOwnDamage = false): Facts['surveyed'][number] =>
@@ -117,25 +117,25 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   [
     'this node is in a minority',
     factsOf(withMembers(wellState(3, 4), 'n1 n2', DEAD)),
-    'critical cut_off no_quorum member_dead no_coordinator'
+    'critical isolated no_quorum member_dead no_coordinator'
   ],
   ['a member is leaving', factsOf(withMembers(seven, 'n1', { leaving: true })), 'ok'],
   [
     'a leaving member gives nothing away',
-    factsOf(withMembers(seven, 'n1', { leaving: true }), { surveyed: [copying('n1', true)] }),
-    'warning copying_stalled'
+    factsOf(withMembers(seven, 'n1', { leaving: true }), { surveyed: [replicaTransfer('n1', true)] }),
+    'warning replica_transfer_stalled'
   ],
   ['a leaving member is dead', factsOf(withMembers(seven, 'n6', { ...DEAD, leaving: true })), 'warning member_leaving'],
-  ['a new member receives snapshots', surveyed(copying('n6', false)), 'ok'],
+  ['a new member receives snapshots', surveyed(replicaTransfer('n6', false)), 'ok'],
   [
     'a new member waits while another one receives snapshots',
-    surveyed(copying('n5', true), copying('n6', false)),
+    surveyed(replicaTransfer('n5', true), replicaTransfer('n6', false)),
     'ok'
   ],
-  ['a new member receives no snapshot', surveyed(copying('n6', true)), 'warning copying_stalled'],
+  ['a new member receives no snapshot', surveyed(replicaTransfer('n6', true)), 'warning replica_transfer_stalled'],
   [
     "the cluster does not follow a new node's file",
-    factsOf(seven, { status: { ...status, ready: false, reasons: ["copies: this node's configuration file"] } }),
+    factsOf(seven, { status: { ...status, ready: false, reasons: ["redundancy: this node's configuration file"] } }),
     'warning not_ready'
   ],
   [
@@ -145,21 +145,21 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ],
   [
     'this node is new',
-    factsOf(seven, { status: { ...status, ready: false, reasons: ['copies: this node is new'] } }),
+    factsOf(seven, { status: { ...status, ready: false, reasons: ['redundancy: this node is new'] } }),
     'ok'
   ],
-  ['a replica is damaged', surveyed(faulty('n1', 'damaged')), 'warning copies_damaged'],
+  ['a replica is damaged', surveyed(faulty('n1', 'damaged')), 'warning replicas_damaged'],
   [
     'all replicas are damaged',
     surveyed(...['n0', 'n1', 'n2'].map((name) => faulty(name, 'damaged'))),
-    'warning copies_damaged'
+    'warning replicas_damaged'
   ],
   ['a value is lost', surveyed(faulty('n1', 'lost')), 'critical values_lost'],
-  ['a replica is outvoted', surveyed(faulty('n1', 'differing')), 'warning copies_outvoted'],
+  ['a replica is outvoted', surveyed(faulty('n1', 'differing')), 'warning replicas_outvoted'],
   [
     'two replicas differ, and the third has no vote',
     surveyed(faulty('n0', 'differing'), faulty('n1', 'differing'), faulty('n2', 'damaged')),
-    'critical copies_differ copies_damaged'
+    'critical replicas_differ replicas_damaged'
   ],
   ['damage was repaired, and the scrub is a little late', surveyed(scrubbed(2, 1)), 'ok'],
   ['the scrub is long overdue', surveyed(scrubbed(3, 1)), 'warning scrub_overdue'],
@@ -174,12 +174,12 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   [
     'most disks of a partition are full',
     factsOf(withPartition(seven, 0, { full: ['n0', 'n1'] })),
-    'critical writes_refused'
+    'critical writes_rejected'
   ],
   [
     'a replica does not respond to its master',
     factsOf(withPartition(seven, 0, { unavailable: ['n1'] })),
-    'warning no_tolerance copies_unavailable'
+    'warning no_tolerance replicas_unavailable'
   ],
   [
     'a member stops while another is still reported as unavailable',
@@ -189,16 +189,16 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   [
     'that report stands',
     factsOf(doubtful, { overdue: new Set([0]) }),
-    'critical no_quorum member_dead no_tolerance copies_unavailable'
+    'critical no_quorum member_dead no_tolerance replicas_unavailable'
   ],
   [
     'members are unready or silent',
-    surveyed(told('n1', { ready: false }), told('n2', { answer: 'silent' })),
+    surveyed(told('n1', { ready: false }), told('n2', { response: 'silent' })),
     'warning member_not_ready member_silent'
   ],
   [
     'a survey is older than a death',
-    factsOf(withMembers(seven, 'n6', DEAD), { surveyed: [told('n6', { answer: 'silent', freeSpace: 'none' })] }),
+    factsOf(withMembers(seven, 'n6', DEAD), { surveyed: [told('n6', { response: 'silent', freeSpace: 'none' })] }),
     'warning member_dead'
   ],
   [
@@ -236,7 +236,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ],
   [
     'a certificate ends',
-    factsOf(seven, { certificate: { warning: 'it expires', reloadProblem: 'no key' } }),
+    factsOf(seven, { certificate: { warning: 'it expires', reloadError: 'no key' } }),
     'warning certificate certificate_reload'
   ],
   ['a plan runs', factsOf({ ...seven, plan: { state: 'running', from: 4, to: 8 } }), 'ok'],

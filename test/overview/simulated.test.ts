@@ -115,8 +115,8 @@ suite('the overview of simulated nodes', ({ test }) => {
       )
     }
     expect.equal(
-      ['copies_unavailable', 'no_quorum', 'no_master'].filter((code) => seen.has(code)),
-      ['copies_unavailable']
+      ['replicas_unavailable', 'no_quorum', 'no_master'].filter((code) => seen.has(code)),
+      ['replicas_unavailable']
     )
   })
 
@@ -126,7 +126,7 @@ suite('the overview of simulated nodes', ({ test }) => {
     expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
     world.partition(['a'], ['b', 'c'])
     await world.run(20_000)
-    expect.match(codesOf(await overviewAt(world, 'a')), /^critical cut_off no_quorum/)
+    expect.match(codesOf(await overviewAt(world, 'a')), /^critical isolated no_quorum/)
     expect.is(codesOf(await overviewAt(world, 'b')), 'warning member_dead no_tolerance')
     world.network.heal()
     await world.run(30_000)

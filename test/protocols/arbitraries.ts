@@ -29,7 +29,7 @@ import type {
   ConfiguredPlacement,
   EntryKind,
   ForwardableMessage,
-  GroupCopy,
+  GroupReplica,
   GroupPlacement,
   GroupRecovery,
   HardState,
@@ -170,8 +170,8 @@ const probe: fc.Arbitrary<ProbeHeader> = fc.record({
   updates: fc.array(record, { maxLength: 6 })
 })
 const clock = fc.record(
-  { askedMs: count, clockMs: count, estimateMs: fc.integer({ min: 1, max: 2 ** 47 }) },
-  { requiredKeys: ['askedMs', 'clockMs'] }
+  { requestedMs: count, clockMs: count, estimateMs: fc.integer({ min: 1, max: 2 ** 47 }) },
+  { requiredKeys: ['requestedMs', 'clockMs'] }
 )
 
 export const membershipMessage: fc.Arbitrary<MembershipMessage> = fc.oneof(
@@ -179,7 +179,7 @@ export const membershipMessage: fc.Arbitrary<MembershipMessage> = fc.oneof(
     .tuple(
       fc.constantFrom('ping' as const, 'ack' as const),
       probe,
-      fc.record({ askedMs: count, clock }, { requiredKeys: [] })
+      fc.record({ requestedMs: count, clock }, { requiredKeys: [] })
     )
     .map(([kind, header, time]) => ({ kind, ...header, ...time })),
   fc
@@ -358,7 +358,7 @@ export const commandEntry: fc.Arbitrary<CommandEntry> = fc.record(
     aheadMs: timeMs,
     compare: fc.record({
       range: anyBucket.map((last) => ({ first: toBucket(last >> 1), last })),
-      isHurried: fc.boolean()
+      isExpedited: fc.boolean()
     }),
     removals: fc.array(fc.record({ bucket: anyBucket, record: anyKey }), { minLength: 1, maxLength: 3 })
   },
@@ -468,7 +468,7 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('records-reply' as const),
     id: count,
-    copies: fc.array(
+    records: fc.array(
       fc.record({
         bucket: anyBucket,
         key,
@@ -650,12 +650,12 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
           ...(recovery === undefined ? {} : { recovery })
         }
       })
-      const foundingPartitionCount = foundingPower === undefined ? 2 ** power : 2 ** foundingPower
+      const initialPartitionCount = foundingPower === undefined ? 2 ** power : 2 ** foundingPower
       return {
         partitions: isUnderWay ? mergeSome(partitions, merges) : partitions,
         plan,
-        foundingPartitionCount,
-        partitionIdMax: toPartitionId(Math.max(foundingPartitionCount - 1, ...partitions.map(({ id }) => id)))
+        initialPartitionCount,
+        partitionIdMax: toPartitionId(Math.max(initialPartitionCount - 1, ...partitions.map(({ id }) => id)))
       }
     })
   return fc
@@ -785,7 +785,7 @@ const groupPlacement: fc.Arbitrary<GroupPlacement> = fc
     ...(incomplete.length === 0 ? {} : { incomplete })
   }))
 
-const groupCopy: fc.Arbitrary<GroupCopy> = fc.record({
+const groupCopy: fc.Arbitrary<GroupReplica> = fc.record({
   partition,
   term,
   lastTerm: term,
@@ -803,7 +803,7 @@ const refusalCode = fc.constantFrom(
   'version',
   'foreign_cluster',
   'configuration_differs',
-  'founding_refused',
+  'bootstrap_rejected',
   'name_taken',
   'disk_rolled_back',
   'cluster_full',
@@ -811,13 +811,13 @@ const refusalCode = fc.constantFrom(
   'outdated',
   'placement_impossible',
   'identity_in_use',
-  'founding_withdrawn',
+  'bootstrap_withdrawn',
   'not_invited',
   'revoked'
 )
 const changeOutcome: fc.Arbitrary<ChangeOutcome> = fc.oneof(
   fc.record({ kind: fc.constantFrom('done', 'not-coordinator') }),
-  fc.record({ kind: fc.constant('refused' as const), code: refusalCode, reason: text(200) })
+  fc.record({ kind: fc.constant('rejected' as const), code: refusalCode, reason: text(200) })
 )
 const stepKind = fc.constantFrom('split', 'move', 'merge')
 const planStep: fc.Arbitrary<PlanStep> = fc.record({
@@ -874,12 +874,12 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     },
     { requiredKeys: ['kind', 'placements'] }
   ),
-  fc.record({ kind: fc.constant('copies-request' as const), id: count }),
+  fc.record({ kind: fc.constant('replicas-request' as const), id: count }),
   fc.record({
-    kind: fc.constant('copies-reply' as const),
+    kind: fc.constant('replicas-reply' as const),
     id: count,
     epoch,
-    copies: fc.array(groupCopy, { maxLength: 5 })
+    replicas: fc.array(groupCopy, { maxLength: 5 })
   }),
   fc.record({ kind: fc.constant('cluster-version-request' as const), promise: count }),
   fc.record({ kind: fc.constant('cluster-version-reply' as const), known: count, promised: count }),
@@ -1002,12 +1002,12 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     kind: fc.constant('settings-reply' as const),
     id: count,
     epoch,
-    refusal: text(16),
+    rejection: text(16),
     requests: fc.array(
       fc.record({
         setting: fc.constantFrom('partitions', 'placement'),
         value: text(16),
-        source: fc.constantFrom('founding', 'file', 'command', 'unknown'),
+        source: fc.constantFrom('bootstrap', 'file', 'command', 'unknown'),
         node: fc.option(nodeName, { nil: undefined }),
         state: fc.constantFrom('waiting', 'accepted', 'cancelled', 'overruled'),
         epoch,
@@ -1059,7 +1059,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
       heardBatch: batchNumber,
       lineage,
       knownClusterVersion: count,
-      askedMs: count,
+      requestedMs: count,
       expected: count,
       invite: inviteProof
     },
@@ -1086,7 +1086,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
     mark: fc.record({ position: fc.integer({ min: 1, max: 1e6 }), mark: fc.nat(2 ** 31 - 1) })
   }),
   fc.record({
-    kind: fc.constant('doubled' as const),
+    kind: fc.constant('duplicate-identity' as const),
     multiaddr: multiaddrs.filter(({ length }) => length > 0).map(([first]) => first as Multiaddr)
   }),
   fc.record(
@@ -1100,16 +1100,16 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
     { requiredKeys: ['kind', 'reason', 'clusterId', 'code'] }
   ),
   fc.record({
-    kind: fc.constant('found-propose' as const),
+    kind: fc.constant('bootstrap-propose' as const),
     clusterId,
     configuration: text(400),
     supersedes: maybeClusterId
   }),
-  fc.record({ kind: fc.constant('found-accept' as const), clusterId }),
+  fc.record({ kind: fc.constant('bootstrap-accept' as const), clusterId }),
   fc.record({
-    kind: fc.constant('found-status' as const),
+    kind: fc.constant('bootstrap-status' as const),
     configuration: text(100),
-    obstacle: text(100),
+    blocker: text(100),
     round: count,
     proposal: fc.option(clusterMap, { nil: undefined }),
     promised: maybeClusterId,

@@ -172,7 +172,7 @@ suite('limits', ({ test }) => {
         merge: place % 2 === 0 ? undefined : { epoch, sealedAt }
       })),
       partitionIdMax: idOf(0),
-      foundingPartitionCount: 1,
+      initialPartitionCount: 1,
       plan: {
         epoch,
         state: 'cancelling',

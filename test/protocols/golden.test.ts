@@ -144,8 +144,8 @@ suite('the golden bytes', ({ test, after }) => {
     decodeClusterMap
   )
   golden(
-    'cluster copies-reply of a copy that was split',
-    [{ kind: 'copies-reply', id: 7, epoch: toEpoch(9), copies: [splitCopy] }],
+    'cluster replicas-reply of a copy that was split',
+    [{ kind: 'replicas-reply', id: 7, epoch: toEpoch(9), replicas: [splitCopy] }],
     encodeClusterFrame,
     decodeClusterFrame
   )
@@ -177,12 +177,12 @@ suite('the golden bytes', ({ test, after }) => {
         kind: 'settings-reply',
         id: 13,
         epoch: toEpoch(1),
-        refusal: '',
+        rejection: '',
         requests: [
           {
             setting: 'partitions',
             value: 'nodes: 8',
-            source: 'founding',
+            source: 'bootstrap',
             node: undefined,
             state: 'accepted',
             epoch: toEpoch(1),

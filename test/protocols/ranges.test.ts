@@ -345,8 +345,8 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('messages.0.hello.version', [2, Number.MAX_SAFE_INTEGER])
     ])
     refused(plain(1), [...each('messages.0.refuse.reason', ['x'.repeat(1025)])])
-    refused(plain(2), [...each('messages.0.foundPropose.configuration', ['x'.repeat(65_537), undefined])])
-    legal(plain(2), [...each('messages.0.foundPropose.configuration', ['', 'x'.repeat(65_536)])])
+    refused(plain(2), [...each('messages.0.bootstrapPropose.configuration', ['x'.repeat(65_537), undefined])])
+    legal(plain(2), [...each('messages.0.bootstrapPropose.configuration', ['', 'x'.repeat(65_536)])])
     refused(plain(6), [...each('messages.0.admitRequest.name', ['', '/etc/passwd'])])
     const report = 'messages.0.placementReport.placements.0'
     refused(plain(7), [
@@ -367,7 +367,7 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('messages.0.changeRequest.command', [undefined, {}]),
       ...each('messages.0.changeRequest.command.leave.member', [0, 2 ** 32])
     ])
-    refused(plain(9), [...each('messages.0.changeReply.refusal.reason', ['x'.repeat(1025)])])
+    refused(plain(9), [...each('messages.0.changeReply.rejection.reason', ['x'.repeat(1025)])])
     refused(plain(10), each('messages.0.planRequest.partitionCount', [3, 2048, 2 ** 31]))
     legal(plain(10), each('messages.0.planRequest.partitionCount', [0, 1, 1024]))
     const plan = 'messages.0.planReply.plan'
@@ -502,8 +502,8 @@ suite('numbers and texts out of range', ({ test }) => {
       // Ids.
       ...each('partitions.3.id', [0, 5, 65_535, 70_002]),
       { partitionIdMax: 69_999 },
-      { partitionIdMax: 2, foundingPartitionCount: 4 },
-      ...each('foundingPartitionCount', [0, 3, 2048]),
+      { partitionIdMax: 2, initialPartitionCount: 4 },
+      ...each('initialPartitionCount', [0, 3, 2048]),
       // Merges.
       ...[0, 2, 3].map((place) => ({ [`partitions.${place}.merge`]: { epoch: 4 } })),
       ...each('partitions.1.merge.epoch', [undefined, 0, 6]),
@@ -533,8 +533,8 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('partitions.3.id', [65_536])
     ])
     const equal = { ...clusterMapPlain(map), plan: plain['plan'] }
-    legal(equal, [...each('plan.state', [3, 4, 5, 6]), { foundingPartitionCount: 1 }, { partitionIdMax: 2 ** 32 - 1 }])
-    refused(equal, [{ foundingPartitionCount: 4 }, { partitionIdMax: 65_535 }, { partitionIdMax: 0 }])
+    legal(equal, [...each('plan.state', [3, 4, 5, 6]), { initialPartitionCount: 1 }, { partitionIdMax: 2 ** 32 - 1 }])
+    refused(equal, [{ initialPartitionCount: 4 }, { partitionIdMax: 65_535 }, { partitionIdMax: 0 }])
     legal(changed(equal, { 'partitions.1.replicas': [1, 300, 2] }), [{ 'partitions.1.merge': { epoch: 5 } }])
     refused(changed(equal, { 'partitions.1.replicas': [1, 300, 2], 'plan.state': 5 }), [
       { 'partitions.1.merge': { epoch: 5 } }

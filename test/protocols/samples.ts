@@ -343,7 +343,7 @@ export const map: ClusterMap = {
     }
   ],
   partitionIdMax: toPartitionId(1),
-  foundingPartitionCount: 2,
+  initialPartitionCount: 2,
   plan: undefined
 }
 
@@ -373,7 +373,7 @@ export const scalingMap: ClusterMap = {
     }
   ],
   partitionIdMax: toPartitionId(70_001),
-  foundingPartitionCount: 4,
+  initialPartitionCount: 4,
   plan: {
     epoch: toEpoch(3),
     state: 'cancelling',
@@ -437,8 +437,8 @@ export const clusterSamples: readonly ClusterMessage[] = [
     heardBatch: toBatchNumber(69_000)
   },
   { kind: 'refuse', code: 'name_taken', reason: 'node1 is taken', clusterId: undefined },
-  { kind: 'found-propose', clusterId, configuration: '{}', supersedes: undefined },
-  { kind: 'found-accept', clusterId },
+  { kind: 'bootstrap-propose', clusterId, configuration: '{}', supersedes: undefined },
+  { kind: 'bootstrap-accept', clusterId },
   { kind: 'map-request', epoch: toEpoch(4), changesOnly: false },
   { kind: 'map', map },
   { kind: 'admit-request', name: toNodeName('node4') },
@@ -474,7 +474,7 @@ export const clusterSamples: readonly ClusterMessage[] = [
   {
     kind: 'change-reply',
     id: 9,
-    outcome: { kind: 'refused', code: 'placement_impossible', reason: 'too few members' }
+    outcome: { kind: 'rejected', code: 'placement_impossible', reason: 'too few members' }
   },
   { kind: 'plan-request', id: 10, partitionCount: 8 },
   {
@@ -523,7 +523,7 @@ export const clusterSamples: readonly ClusterMessage[] = [
     lineage: { length: 2, marks: [2 ** 48 - 1, 5] }
   },
   { kind: 'welcome' },
-  { kind: 'doubled', multiaddr: multiaddr('/ip4/10.0.0.9/tcp/9081') },
+  { kind: 'duplicate-identity', multiaddr: multiaddr('/ip4/10.0.0.9/tcp/9081') },
   { kind: 'mark', peer: peerB, mark: { position: 300, mark: 2 ** 48 - 1 } },
   {
     kind: 'placement-report',
@@ -550,12 +550,12 @@ export const clusterSamples: readonly ClusterMessage[] = [
     from: toMemberId(1),
     message: { kind: 'plan-request', id: 10, partitionCount: 8 }
   },
-  { kind: 'copies-request', id: 11 },
+  { kind: 'replicas-request', id: 11 },
   {
-    kind: 'copies-reply',
+    kind: 'replicas-reply',
     id: 11,
     epoch: toEpoch(300),
-    copies: [
+    replicas: [
       {
         partition: toPartitionId(1),
         term: toTerm(7),
@@ -595,7 +595,7 @@ export const clusterSamples: readonly ClusterMessage[] = [
     kind: 'settings-reply',
     id: 13,
     epoch: toEpoch(9),
-    refusal: '',
+    rejection: '',
     requests: [
       {
         setting: 'partitions',

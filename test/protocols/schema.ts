@@ -62,12 +62,12 @@ function recordPlain(record: MemberRecord): Plain {
 
 const versionPlain = ({ health, ...rest }: MemberVersion): Plain => ({ ...rest, health: healthNumber[health] })
 
-function probePlain({ sequence, epoch, durableBatch, updates, askedMs, clock }: ProbeHeader): Plain {
+function probePlain({ sequence, epoch, durableBatch, updates, requestedMs, clock }: ProbeHeader): Plain {
   return {
     sequence,
     epoch,
     durableBatch,
-    ...optional('askedMs', askedMs),
+    ...optional('requestedMs', requestedMs),
     ...optional('clock', clock && { ...clock }),
     ...repeated('updates', updates.map(recordPlain))
   }
@@ -266,10 +266,10 @@ export function kvPlain(messages: readonly KvMessage[]): Plain {
           }
         }
       if (message.kind === 'records-reply') {
-        const copies = message.copies.map((copy) =>
+        const copies = message.records.map((copy) =>
           Object.fromEntries(Object.entries(copy).filter(([, value]) => value !== undefined && value !== false))
         )
-        return { recordsReply: { id: message.id, ...repeated('copies', copies) } }
+        return { recordsReply: { id: message.id, ...repeated('records', copies) } }
       }
       if (message.kind !== 'response') return watchPlain(message)
       const { response } = message
@@ -323,6 +323,6 @@ export function originCommandsPlain(origins: readonly OriginCommands[]): Plain {
 export const commandEntryPlain = ({ origins, removals = [], compare, ...times }: CommandEntry): Plain => ({
   ...originCommandsPlain(origins),
   ...times,
-  ...(compare && { compare: { ...compare.range, isHurried: compare.isHurried } }),
+  ...(compare && { compare: { ...compare.range, isExpedited: compare.isExpedited } }),
   ...repeated('removals', removals)
 })

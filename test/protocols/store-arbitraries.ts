@@ -45,7 +45,7 @@ const keyOrNone = fc.option(anyKey, { nil: undefined })
 const revision = fc.maxSafeNat().map(toRevision)
 const integer = fc.bigInt({ min: INTEGER_MIN, max: INTEGER_MAX })
 const expiry: fc.Arbitrary<Expiry> = record({ kind: constantFrom('after', 'at'), ms: timeMs })
-const reason = constantFrom<InvalidReason>('not_an_integer', 'overflow', 'answer_too_large', 'wrong_type')
+const reason = constantFrom<InvalidReason>('not_an_integer', 'overflow', 'result_too_large', 'wrong_type')
 const collectionType = constantFrom('hash', 'list', 'set', 'zset', 'stream')
 
 const check: fc.Arbitrary<Check> = oneof(
@@ -124,7 +124,7 @@ export const program: fc.Arbitrary<Program> = record(
                 .map(([each, since]) => (since === undefined ? each : { ...each, since: toRevision(since) }))
             ),
             tag: maybe(text),
-            answers: few(record({ command: words, reply: text, scope: maybe(scope) }))
+            originReplies: few(record({ command: words, reply: text, scope: maybe(scope) }))
           })
         )
     ),
@@ -205,7 +205,7 @@ export const storeResult: fc.Arbitrary<StoreResult> = oneof(
   record({ kind: constant('conflict'), check: fc.nat(127), revision }),
   record({ kind: constant('invalid'), operation: fc.nat(127), reason }),
   record({
-    kind: constant('refused'),
+    kind: constant('rejected'),
     reason: constantFrom('idempotency_key_reused', 'idempotency_full', 'superseded')
   }),
   record({ kind: constant('cleared'), revision, keyCount: fc.maxSafeNat(), last: anyBucket }),

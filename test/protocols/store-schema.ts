@@ -20,7 +20,7 @@ const repeated = (name: string, values: readonly unknown[]): Plain => (values.le
 const numberIn = <Name>(names: readonly Name[], name: Name): number => names.indexOf(name) + 1
 const integerBytes = (integer: bigint): Buffer =>
   Buffer.from(BigInt.asUintN(64, integer).toString(16).padStart(16, '0'), 'hex')
-const REASONS = ['not_an_integer', 'overflow', 'answer_too_large', 'wrong_type']
+const REASONS = ['not_an_integer', 'overflow', 'result_too_large', 'wrong_type']
 
 function checkPlain(check: Check): Plain {
   const kind = numberIn(['absent', 'present', 'revision', 'value'], check.kind)
@@ -78,7 +78,7 @@ const given = (fields: Plain): Plain =>
 
 export const blockPlain = (block: Block): Plain => ({ ...block, mode: block.mode === 'keep' ? 0 : 1 })
 
-function originReplyPlain({ command, reply, scope }: Program['steps'][number]['answers'][number]): Plain {
+function originReplyPlain({ command, reply, scope }: Program['steps'][number]['originReplies'][number]): Plain {
   const { expiries = [], ...texts } = scope ?? {}
   const fields = Object.entries(given({ reply, ...texts })).map(
     ([name, text]) => [name, bytesPlain(text as string)] as const
@@ -99,14 +99,14 @@ export const programPlain = ({
   ...given(numbers),
   ...repeated(
     'steps',
-    steps.map(({ commands, checks, isTransaction, tag, answers }) => ({
+    steps.map(({ commands, checks, isTransaction, tag, originReplies }) => ({
       ...repeated('commands', commands.map(wordsPlain)),
       ...repeated(
         'checks',
         checks.map(({ since: _since, ...check }) => checkPlain(check))
       ),
       ...given({ isTransaction: isTransaction || undefined, tag: tag === undefined ? tag : bytesPlain(tag) }),
-      ...repeated('answers', answers.map(originReplyPlain)),
+      ...repeated('originReplies', originReplies.map(originReplyPlain)),
       ...(checks.some(({ since }) => since !== undefined) && {
         checkedSince: checks.map(({ since = -1 }) => since + 1)
       })
@@ -172,7 +172,7 @@ export function storeResultPlain(result: StoreResult): Plain {
       return { kind: 2, revision: result.revision, number: result.check }
     case 'invalid':
       return { kind: 3, number: result.operation, detail: numberIn(REASONS, result.reason) }
-    case 'refused':
+    case 'rejected':
       return { kind: 4, detail: numberIn(['idempotency_key_reused', 'idempotency_full', 'superseded'], result.reason) }
     case 'cleared':
       return { kind: 5, revision: result.revision, number: result.keyCount, detail: result.last }

@@ -13,7 +13,7 @@ const MAY_BE_ABSENT = new Set([
   'Entry.payload',
   'Command.value',
   'Hello.clusterId',
-  'Refuse.clusterId',
+  'Rejection.clusterId',
   'MapMember.peer',
   'MemberRecord.accuser',
   'MapMember.leaving',
@@ -29,13 +29,13 @@ const MAY_BE_ABSENT = new Set([
   'GroupPlacement.slice',
   'GroupPlacement.mapEpoch',
   'SnapshotHeader.learners',
-  'ChangeReply.refusal',
+  'ChangeReply.rejection',
   'MapPartition.id',
   'MapPartition.bucketCount',
   'MapPartition.merge',
   'PartitionMerge.sealedAt',
   'ClusterMap.partitionIdMax',
-  'ClusterMap.foundingPartitionCount',
+  'ClusterMap.initialPartitionCount',
   'ClusterMap.plan',
   'ScalePlan.cancelledByOperator',
   'MapCancelling.byOperator',
@@ -44,13 +44,13 @@ const MAY_BE_ABSENT = new Set([
   'MapPartition.recovery',
   'GroupRecovery.isEmpty',
   'GroupRecovery.lastBucket',
-  'GroupCopy.hasState',
-  'GroupCopy.isMaster',
-  'GroupCopy.isBarred',
-  'GroupCopy.voters',
-  'GroupCopy.first',
-  'GroupCopy.last',
-  'GroupCopy.mapEpoch',
+  'GroupReplica.hasState',
+  'GroupReplica.isMaster',
+  'GroupReplica.isBarred',
+  'GroupReplica.voters',
+  'GroupReplica.first',
+  'GroupReplica.last',
+  'GroupReplica.mapEpoch',
   'MapScaling.placement',
   'PlanStage.deadlineMs',
   'MapRequest.changesOnly',
@@ -203,11 +203,11 @@ suite('strictness, at every field of every golden message', ({ test }) => {
     }
     for (const { codec, tree } of samples) lookInto(codec.type.name, tree)
     for (const name of MAY_BE_ABSENT) {
-      expect.ok(present.has(name) || name === 'Refuse.clusterId', `${name} is always absent`)
+      expect.ok(present.has(name) || name === 'Rejection.clusterId', `${name} is always absent`)
       expect.ok(
         partial.has(name) ||
           name === 'Hello.clusterId' ||
-          name === 'ChangeReply.refusal' ||
+          name === 'ChangeReply.rejection' ||
           name === 'SnapshotHeader.learners',
         `${name} is always present`
       )

@@ -47,7 +47,7 @@ export const watchMessage: fc.Arbitrary<WatchMessage> = fc.oneof(
     .map((pull) => ({ ...pull, bucket: pull.range.last })),
   fc.record({ kind: fc.constant('pulled' as const), id: count, span }),
   fc.record({
-    kind: fc.constant('pull-refused' as const),
+    kind: fc.constant('pull-rejected' as const),
     id: count,
     reason: fc.constantFrom('forgotten', 'masterless', 'elsewhere')
   }),

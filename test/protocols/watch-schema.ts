@@ -28,8 +28,8 @@ export function watchPlain(message: WatchMessage): Record<string, unknown> {
         }
       }
     }
-    case 'pull-refused':
-      return { pullRefused: { id: message.id, reason: reasonNumber[message.reason] } }
+    case 'pull-rejected':
+      return { pullRejected: { id: message.id, reason: reasonNumber[message.reason] } }
     case 'keep-history':
       return {
         keepHistory:

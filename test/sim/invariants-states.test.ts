@@ -120,7 +120,7 @@ suite('invariants: states, violated by', ({ test }) => {
     script.write('node3', hard(1, 0, 0), state(0, 0, 9, 0), installing(1, 1))
     bites(script)
     script.write('node2', hard(1, 0, 0), data('b', 9, 'old'), state(0, 0, 9, ['b']), installing(1, 1))
-    bites(script, 'copy-kept')
+    bites(script, 'replica-kept')
   })
 
   test('two replicas with different data at the same applied index', () => {

@@ -69,7 +69,7 @@ export function map(names: readonly string[] = NAMES, changes: Partial<ClusterMa
     systemInitialVoters: replicas,
     replicaCount: 0,
     partitionIdMax: P,
-    foundingPartitionCount: 1,
+    initialPartitionCount: 1,
     plan: undefined,
     partitions: [{ id: P, range: ALL_BUCKETS, replicas, initialVoters: replicas, merge: undefined }],
     ...changes

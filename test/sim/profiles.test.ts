@@ -89,14 +89,14 @@ suite("the simulator's profiles", ({ test }) => {
     expect.throws(() => parseJobs('--damage --losses'), /--losses cannot be combined with --damage: .* last good/)
     expect.throws(() => parseJobs('--names --expect'), /--expect cannot be combined with --names: /)
     expect.throws(() => parseJobs('--relays --nodes 2'), /--relays needs at least 3 nodes/)
-    expect.throws(() => parseJobs('--kept --no-copies'), /--no-copies: .* scenario file/)
+    expect.throws(() => parseJobs('--kept --no-replicas'), /--no-replicas: .* scenario file/)
   })
 
   test('are drawn so that --nodes and the given flags hold for every seed', () => {
     for (const nodes of [1, 2, 4])
       for (const job of parseJobs(`--nodes ${nodes} --seeds 60`)) expect.is(scenarioOf(job).nodes, nodes, again(job))
-    for (const { profiles } of parseJobs('--no-copies --scaling --seeds 60'))
-      expect.ok(profiles.includes('no-copies') && profiles.includes('scaling'))
+    for (const { profiles } of parseJobs('--no-replicas --scaling --seeds 60'))
+      expect.ok(profiles.includes('no-replicas') && profiles.includes('scaling'))
   })
 
   test('are all named in the command that reproduces a seed', () => {

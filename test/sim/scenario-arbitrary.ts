@@ -158,10 +158,10 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
       drainUs: us(9_000_000),
       generations: fc.integer({ min: 1, max: 10 })
     }),
-    fc.record({ do: fc.constant('without-copies'), count: fc.integer({ min: 1, max: 100 }), lifeUs: periodUs }),
+    fc.record({ do: fc.constant('without-replicas'), count: fc.integer({ min: 1, max: 100 }), lifeUs: periodUs }),
     fc.record({ do: fc.constant('pubsub'), operationsPerSecond: fc.integer({ min: 1, max: 1000 }) }),
     fc.record({ do: fc.constant('cold-keys'), count: fc.integer({ min: 1, max: 100 }) }),
-    fc.record({ do: fc.constant('strangers'), node, count: fc.integer({ min: 1, max: 100 }), forUs: periodUs }),
+    fc.record({ do: fc.constant('non-members'), node, count: fc.integer({ min: 1, max: 100 }), forUs: periodUs }),
     fc.record({
       do: fc.constant('rumour'),
       from: node,

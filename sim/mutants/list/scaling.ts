@@ -124,7 +124,7 @@ export const scalingMutants: readonly Mutant[] = [
       'A new replica of a partition that was split or merged starts without a state, and applies the log from its beginning.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/replica-set.ts',
-    find: 'if (map.partitionIdMax < map.foundingPartitionCount && foundingRange(map, id)?.last === range.last) return boot',
+    find: 'if (map.partitionIdMax < map.initialPartitionCount && foundingRange(map, id)?.last === range.last) return boot',
     replace: 'if (map.partitionIdMax >= 0) return boot',
     scenario: 'scale-up-and-down',
     scenarioKind: 'scaling',

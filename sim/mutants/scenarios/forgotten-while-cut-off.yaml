@@ -8,5 +8,5 @@ tuning: {replace-after: 100ms}
 store: {workloads: [transactions], rate: 40/s, timeout: 8s..10s}
 duration: 8s
 steps:
-  - {at: 0s, without-copies: {count: 4, life: 1s}}
+  - {at: 0s, without-replicas: {count: 4, life: 1s}}
   - {at: 4s, scale: 2}

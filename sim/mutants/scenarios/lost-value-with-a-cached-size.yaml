@@ -8,6 +8,6 @@ duration: 8s
 steps:
   - {at: 1s, set: {key: k, value: xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx, through: node1, answer: ok}}
   - {at: 2s, crash: {node: node3, loses: nothing, restart: 100ms}}
-  - {at: 5s, damage: {node: node1, kind: every-copy, key: k}}
+  - {at: 5s, damage: {node: node1, kind: every-replica, key: k}}
   - {at: 5s, get: {key: k, through: node1, answer: failed}}
   - {at: 7s, set: {key: k, value: new, through: node1, answer: ok}}

@@ -5,7 +5,7 @@ about: |-
 disk: 40ms..50ms
 steps:
   - {at: 2s, set: {key: k, value: acknowledged, through: node1, answer: ok}}
-  - {on: answered, from: 2s, crash: node1}
+  - {on: write-succeeded, from: 2s, crash: node1}
   - {on: won, partition: 0, from: 2s, delay: 5ms, get: {key: k, through: node2, answer: 'value:acknowledged'}}
   - {on: won, partition: 0, from: 2s, delay: 5ms, get: {key: k, through: node3, answer: 'value:acknowledged'}}
 duration: 8s

@@ -45,7 +45,7 @@ export function checkPrograms(
     })
   const writes = calls.filter((call) => !isUnlogged(call))
   for (const call of writes)
-    if (outcomeOf(call) === 'answered' && !place(call))
+    if (outcomeOf(call) === 'succeeded' && !place(call))
       report('program', call.returnedUs, `no log has this result between call and response: ${describeCall(call)}`)
   for (const call of writes) {
     const { answer, request, returnedUs } = call

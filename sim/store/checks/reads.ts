@@ -55,7 +55,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
       versions: timeline.from(floor, returnedUs).slice(-5)
     }))
     report(
-      isOfExpiry ? 'expiry' : 'store-answers',
+      isOfExpiry ? 'expiry' : 'store-results',
       returnedUs,
       `no state between call and response explains ${describeCall(call)}; the keys were ${show(past)}`
     )
@@ -65,7 +65,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
   for (const result of results) {
     if (result.kind !== 'value') continue
     if (answer.kind === 'committed' && result.revision > answer.revision)
-      report('store-answers', returnedUs, `a key is newer than its partition: ${describeCall(call)}`)
+      report('store-results', returnedUs, `a key is newer than its partition: ${describeCall(call)}`)
     if (!isLocal && isOverdue('read', result.expiresAtMs, calledUs))
       report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
     totals.add('expiry: reads of a key that will end', result.expiresAtMs === undefined ? 0 : 1)

@@ -137,7 +137,7 @@ export function checkCount({ model, floors, report, totals }: Evidence, call: Co
         )
       : ranges.every(({ field, min, max }) => answer[field] >= min && answer[field] <= max)
   if (isRight !== true)
-    report('store-answers', returnedUs, `the database held ${show(ranges)}, but it was counted: ${describeCall(call)}`)
+    report('store-results', returnedUs, `the database held ${show(ranges)}, but it was counted: ${describeCall(call)}`)
   totals.add('reads: counts')
 }
 

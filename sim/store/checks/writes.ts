@@ -20,7 +20,7 @@ export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly
 /** Whether a client was told the model's result. */
 function isTold({ answer }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
   if (answer === undefined) return false
-  if (answer.kind === 'failed') return result.kind === 'refused' && result.reason === answer.detail.code
+  if (answer.kind === 'failed') return result.kind === 'rejected' && result.reason === answer.detail.code
   // A session keeps 64 KiB of results. The workloads never have as many in flight, so no response may lack its results.
   const told = canonical({ ...answer, ageMsMax: undefined })
   return told === canonical(result) || (isShort && told === canonical(result).replace('created:true', 'created:false'))
@@ -44,7 +44,7 @@ export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
   for (const [name, same] of calls) {
     for (const left of pair(evidence, same, commands.get(name) ?? [], placed)) {
       report(
-        'store-answers',
+        'store-results',
         left.loggedUs,
         `${show(left.transaction)} was applied at ${left.loggedUs / 1000} ms, which none of these calls allows: ${same.map(describeCall).join('; ')}`
       )
@@ -55,7 +55,7 @@ export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
     // The simulator's other clients (`../../run/clients.ts`) send the short form. Their responses are checked for
     // linearizability.
     if (command.isShort) continue
-    report('store-answers', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
+    report('store-results', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
   }
   checkClears(evidence, clients.clears, placed)
   checkDeletions(evidence, clients.clears)
@@ -83,7 +83,7 @@ function pair(
     if (command === undefined) {
       const [other] = meanwhile
       report(
-        'store-answers',
+        'store-results',
         call.returnedUs,
         `${other === undefined ? 'no log has it between call and response' : `by the log, the result is ${show(other.result)}`}: ${describeCall(call)}`
       )
@@ -123,7 +123,7 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
     } = command
     if (
       isRepetition ||
-      result.kind === 'refused' ||
+      result.kind === 'rejected' ||
       loggedUs > returnedUs ||
       idempotencyKey === undefined ||
       textOf(idempotencyKey) !== key
@@ -159,7 +159,7 @@ function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: Appli
 function checkDeletions({ model, report }: Evidence, calls: readonly ClearCall[]): void {
   const parts = model.deletions.map((block) => ({ block, owners: calls.filter((call) => isPartOf(call, block)) }))
   for (const { block, owners } of parts)
-    if (owners.length === 0) report('store-answers', block.loggedUs, `${show(block)} was applied, which no call allows`)
+    if (owners.length === 0) report('store-results', block.loggedUs, `${show(block)} was applied, which no call allows`)
   for (const call of calls) {
     if (call.answer?.kind !== 'cleared' || !('prefix' in call.request)) continue
     let [least, most] = [0, 0]
@@ -169,7 +169,7 @@ function checkDeletions({ model, report }: Evidence, calls: readonly ClearCall[]
     }
     if (call.answer.keyCount < least || call.answer.keyCount > most)
       report(
-        'store-answers',
+        'store-results',
         call.returnedUs,
         `by the logs, ${least} to ${most} keys were deleted: ${describeCall(call)}`
       )
@@ -198,7 +198,7 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
     )
     const owner = owners.at(-1)
     if (owners.length > 1) for (const [call] of owners) alike.add(call)
-    if (owner === undefined) report('store-answers', clear.loggedUs, `${show(clear)} was applied, which no call allows`)
+    if (owner === undefined) report('store-results', clear.loggedUs, `${show(clear)} was applied, which no call allows`)
     else owner[1].push(clear)
   }
   for (const [call, clears] of parts) {
@@ -214,12 +214,12 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
     const missed = steps.find(({ step }) => step === 0)
     if (missed !== undefined)
       report(
-        'store-answers',
+        'store-results',
         call.returnedUs,
         `no log clears bucket ${missed.bucket} between call and response: ${describeCall(call)}`
       )
     else if (keyCount !== call.answer.keyCount && !alike.has(call))
-      report('store-answers', call.returnedUs, `by the logs, ${keyCount} keys were cleared: ${describeCall(call)}`)
+      report('store-results', call.returnedUs, `by the logs, ${keyCount} keys were cleared: ${describeCall(call)}`)
     placed.set(call, steps)
     totals.add(database === 'all' || database === 0 ? 'clears: of all partitions' : 'clears: of a database')
   }
@@ -235,7 +235,7 @@ export function checkPrefixCleared({ model, floors, report, totals }: Evidence, 
     if (timeline.database !== request.database || !timeline.key.startsWith(textOf(request.prefix))) continue
     const versions = timeline.from(floors.before(timeline.bucket, calledUs), returnedUs)
     if (versions.every(({ item }) => item?.isEnded === false))
-      report('store-answers', returnedUs, `${show(timeline.key)} stood throughout: ${describeCall(call)}`)
+      report('store-results', returnedUs, `${show(timeline.key)} stood throughout: ${describeCall(call)}`)
   }
   totals.add('clears: of a prefix')
 }

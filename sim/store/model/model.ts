@@ -281,8 +281,8 @@ export class Model {
       ? this.#transact(partition, moment, { transaction, bucket, aheadMs })
       : first.request === canonical(transaction)
         ? first.result
-        : { kind: 'refused', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
-    if (result.kind === 'refused' && result.reason === 'superseded') this.#totals.add('slots: late replicas rejected')
+        : { kind: 'rejected', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
+    if (result.kind === 'rejected' && result.reason === 'superseded') this.#totals.add('slots: late replicas rejected')
     // An idempotency slot may be kept up to a minute longer, but no run lasts until then.
     if (name !== undefined && !isRepetition)
       this.#firstResults.set(name, {

@@ -50,7 +50,7 @@ export const stepOf = ({ tag }: Space, commands: readonly Words[], isTransaction
   isTransaction,
   checks: [],
   tag,
-  answers: []
+  originReplies: []
 })
 export const requestOf = (space: Space, steps: readonly ProgramStep[], isRead: boolean): SentProgram => ({
   database: space.database,

@@ -21,7 +21,7 @@ export const ORDERLY_ACTIONS: ReadonlySet<Action['do']> = new Set([
   'scale',
   'cancel-plan',
   'leave',
-  'without-copies'
+  'without-replicas'
 ])
 
 /**

@@ -101,7 +101,7 @@ const objectsOf = (list: unknown): JsonObject[] =>
 function resultCells(result: JsonObject | undefined, answer: JsonObject): [revision: string, result: Cell] {
   const revision = result?.['revision'] ?? answer['revision']
   const revisionCell = typeof revision === 'number' ? String(revision) : '-'
-  if (result === undefined || result['answerLost'] === true) return [revisionCell, '(done, but the response was lost)']
+  if (result === undefined || result['resultLost'] === true) return [revisionCell, '(done, but the response was lost)']
   const error = errorIn(result)
   if (result['missing'] === true || result['deleted'] === false) return ['-', '(no such key)']
   if (error !== undefined) return ['-', `(failed: ${escapedText(Buffer.from(error.message))})`]

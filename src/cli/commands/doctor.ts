@@ -135,7 +135,7 @@ const notAsked = (error: unknown, next: string): Diagnosis =>
         messageOf(error),
         "Set GOKEYDB_TOKEN, or run this as the node's user with its --data."
       )
-    : diagnosesOf('ports').critical('no_answer', messageOf(error), next)
+    : diagnosesOf('ports').critical('no_response', messageOf(error), next)
 
 async function byOptions(options: Options, isUnnamed: boolean, machine: Machine): Promise<Diagnosis[]> {
   const resolved = resolveStart(options, machine.readFile)

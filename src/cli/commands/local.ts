@@ -57,7 +57,7 @@ them.`,
       'origin',
       'drain',
       'leave',
-      'no-copies'
+      'no-replicas'
     ),
     config: { ...START_FLAGS.config, help: 'runs the nodes of this configuration file' },
     data: { ...START_FLAGS.data, help: `where data is stored, in DIR/<node> (${SETTINGS['storage.path'].default})` },

@@ -17,14 +17,14 @@ interface Member {
   readonly memberId?: number | null
   readonly leaving?: boolean
   readonly revoked?: boolean
-  readonly hasNoCopies?: boolean
+  readonly hasNoReplicas?: boolean
   readonly zone?: string
   readonly health: string
   readonly sinceMs: number
   readonly multiaddrs: readonly string[]
   readonly http: string
   readonly self: boolean
-  readonly answer?: string
+  readonly response?: string
   readonly version?: string | null
   readonly ready?: boolean | null
   readonly freeSpace?: string | null
@@ -91,8 +91,8 @@ function notesOf(members: readonly Member[]): string[] {
   const others = members.filter(
     ({ self, memberId, health }) => !self && typeof memberId === 'number' && !isUnreachable(health)
   )
-  const silent = others.filter(({ answer }) => answer === 'silent').map(({ name }) => name)
-  const unaskedCount = others.filter(({ answer }) => answer === 'not_asked').length
+  const silent = others.filter(({ response }) => response === 'silent').map(({ name }) => name)
+  const unaskedCount = others.filter(({ response }) => response === 'not_queried').length
   return [
     ...(silent.length === 0
       ? []
@@ -147,7 +147,7 @@ export function renderMembers(members: readonly Member[]): string {
       ? 'revoked'
       : isMapKnown && member.memberId === null && isUnreachable(member.health)
         ? 'gone'
-        : `${member.health}${member.hasNoCopies === true ? ', no replicas' : ''}`,
+        : `${member.health}${member.hasNoReplicas === true ? ', no replicas' : ''}`,
     durationText(member.sinceMs),
     member.version ?? UNKNOWN,
     typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',

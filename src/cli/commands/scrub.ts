@@ -17,7 +17,7 @@ const LINE_EVERY_MS = 10_000
 const SILENT_MS_MAX = 15_000
 const STALLED_MS_MAX = 60_000
 
-const EXIT_BY_OUTCOME = { whole: EXIT.done, faulty: EXIT.failed, incomplete: EXIT.partly } as const
+const EXIT_BY_OUTCOME = { intact: EXIT.done, faulty: EXIT.failed, incomplete: EXIT.partly } as const
 
 export const scrubCommand = defineCommand({
   usage: 'scrub [HOST:PORT]',
@@ -52,7 +52,7 @@ still give way to clients. It lists what was repaired, what differs, and the key
 
 interface MemberAnswer {
   readonly name: string
-  readonly answer: 'given' | 'silent' | 'absent'
+  readonly response: 'given' | 'silent' | 'absent'
   readonly progress?: MemberProgress
 }
 
@@ -63,7 +63,7 @@ class Followed {
   progress: MemberProgress | undefined
   /** The bytes read in this scrub, summed across restarts. */
   readBytes = 0
-  #answer: MemberAnswer['answer'] = 'silent'
+  #answer: MemberAnswer['response'] = 'silent'
   #answeredMs: number
   #advancedMs: number
 
@@ -72,8 +72,8 @@ class Followed {
     this.#answeredMs = this.#advancedMs = nowMs
   }
 
-  take({ answer, progress }: MemberAnswer, nowMs: number): void {
-    this.#answer = answer
+  take({ response, progress }: MemberAnswer, nowMs: number): void {
+    this.#answer = response
     if (progress === undefined) return
     const before = this.progress ?? progress
     this.readBytes += progress.readBytes - (progress.readBytes < before.readBytes ? 0 : before.readBytes)
@@ -88,7 +88,7 @@ class Followed {
   }
 
   /** Why the member was not scrubbed completely, or null. */
-  get problem(): string | null {
+  get error(): string | null {
     const { leftCount = 1, waitingCount = 0, uncomparedCount = 0 } = this.progress ?? {}
     if (leftCount === 0)
       return uncomparedCount === 0
@@ -139,9 +139,9 @@ export async function scrubCluster(
 }
 
 function resultOf(followed: readonly Followed[], readBytes: number, elapsedMs: number): ScrubResult {
-  const members = followed.map(({ name, problem, progress }) => ({
+  const members = followed.map(({ name, error, progress }) => ({
     name,
-    problem,
+    error,
     damagedBuckets: progress?.damagedCount ?? 0,
     differingBuckets: progress?.differingCount ?? 0,
     omittedFindings: progress?.omittedCount ?? 0
@@ -155,7 +155,7 @@ function resultOf(followed: readonly Followed[], readBytes: number, elapsedMs: n
   const isFaulty =
     places.length + open.length > 0 || members.some((member) => member.damagedBuckets + member.differingBuckets > 0)
   return {
-    outcome: isFaulty ? 'faulty' : members.some(({ problem }) => problem !== null) ? 'incomplete' : 'whole',
+    outcome: isFaulty ? 'faulty' : members.some(({ error }) => error !== null) ? 'incomplete' : 'intact',
     readBytes,
     elapsedMs: Math.round(elapsedMs),
     members,

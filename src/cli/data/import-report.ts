@@ -46,7 +46,7 @@ export class ImportReport {
   finish(result: ImportResult): number {
     const { source, dryRun, json } = this.#asked
     const { failure, ...counts } = result
-    const refusedCount = Object.values(result.refusedCounts).reduce((sum, count) => sum + count, 0)
+    const rejectedCount = Object.values(result.rejectedCounts).reduce((sum, count) => sum + count, 0)
     const isUnchanged = dryRun || result.readCount === 0
     const message =
       failure && `${failure.side === 'source' ? `${source} cannot be read: ` : ''}${messageOf(failure.error)}`
@@ -57,24 +57,26 @@ export class ImportReport {
       this.#run.say(`${message}\n${outcome}`, 'stderr')
     }
     if (json) {
-      const refused = this.#listed.map(({ line, database, key, reason, problem }) => ({
+      const rejected = this.#listed.map(({ line, database, key, reason, problem }) => ({
         line,
         db: database,
         ...bytesJson('key', key),
         reason,
-        problem
+        error: problem
       }))
       const error = message === undefined ? undefined : { message, outcome: isUnchanged ? 'unchanged' : 'unknown' }
-      this.#run.say(jsonLine({ source, dryRun, ...counts, refusedCount, refused, notes: this.#notes, error }).trimEnd())
-    } else if (failure === undefined) for (const line of this.#linesOf(result, refusedCount)) this.#run.say(line)
+      this.#run.say(
+        jsonLine({ source, dryRun, ...counts, rejectedCount, rejected, notes: this.#notes, error }).trimEnd()
+      )
+    } else if (failure === undefined) for (const line of this.#linesOf(result, rejectedCount)) this.#run.say(line)
     if (failure !== undefined) return isUnchanged ? EXIT.failed : EXIT.unknown
-    return refusedCount === 0 ? EXIT.done : EXIT.partly
+    return rejectedCount === 0 ? EXIT.done : EXIT.partly
   }
 
-  #linesOf(result: ImportResult, refusedCount: number): string[] {
+  #linesOf(result: ImportResult, rejectedCount: number): string[] {
     const { source, replace, dryRun } = this.#asked
-    const { readCount, writtenCount, keptCount, expiredCount, vanishedCount, refusedCounts } = result
-    const reasons = Object.entries(refusedCounts).map(([reason, count]) => `${count} ${REASONS[reason as Reason]}`)
+    const { readCount, writtenCount, keptCount, expiredCount, vanishedCount, rejectedCounts } = result
+    const reasons = Object.entries(rejectedCounts).map(([reason, count]) => `${count} ${REASONS[reason as Reason]}`)
     const kept = replace ? 'that came twice' : 'that existed already; --replace overwrites such keys'
     const removed = replace ? '; existing keys with their names are deleted' : ''
     return [
@@ -84,7 +86,7 @@ export class ImportReport {
       keptCount > 0 && `kept ${countText(keptCount, 'key')} ${kept}`,
       expiredCount > 0 && `left out ${countText(expiredCount, 'key')} that had expired${removed}`,
       vanishedCount > 0 && `${countText(vanishedCount, 'key')} expired or got deleted in the source meanwhile`,
-      refusedCount > 0 && `${refusedCount} cannot be taken: ${listText(reasons)}`
+      rejectedCount > 0 && `${rejectedCount} cannot be taken: ${listText(reasons)}`
     ].filter((line) => line !== false)
   }
 }

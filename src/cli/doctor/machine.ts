@@ -50,7 +50,7 @@ export interface Machine {
   tryHandshakes(
     multiaddrs: readonly string[],
     secrets: Pick<StartSettings, 'secret' | 'fallback'>
-  ): Promise<Array<'accepted' | 'wrong_secret' | 'unanswered'>>
+  ): Promise<Array<'accepted' | 'wrong_secret' | 'unresponsive'>>
   /** The addresses that a multiaddr with a name stands for. */
   resolveName(multiaddr: string): Promise<Resolved>
   /** What a node with these settings would find on the LAN. The doctor does not announce itself. */

@@ -161,7 +161,7 @@ export async function reachDiagnoses(settings: StartSettings, machine: Machine):
   const isSpread = others.some(
     ({ multiaddr }) => !isLoopbackMultiaddr(multiaddr) && endpointOf(multiaddr).host !== 'localhost'
   )
-  if (isSpread && !settings.hasNoCopies && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
+  if (isSpread && !settings.hasNoReplicas && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
     const at = endpointText(endpointOf((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
     found.push(
       reach.critical(
@@ -216,7 +216,7 @@ async function handshakeDiagnoses(
     open.map(({ multiaddr }) => multiaddr),
     settings
   )
-  const [accepting = [], refusing = [], others = []] = ['accepted', 'wrong_secret', 'unanswered'].map((wanted) =>
+  const [accepting = [], refusing = [], others = []] = ['accepted', 'wrong_secret', 'unresponsive'].map((wanted) =>
     open.flatMap(({ label }, at) => (outcomes[at] === wanted ? label : []))
   )
   const found: Diagnosis[] = []
@@ -234,7 +234,7 @@ async function handshakeDiagnoses(
         : `This node's secret is rejected by ${someOf(refusing)}.`
     found.push(
       (accepting.length > 0 ? reach.warning : reach.critical)(
-        'secret_refused',
+        'secret_rejected',
         what,
         'Give all nodes the same secret. To change it without a stop, follow docs/how-to/secret-rotation.md.'
       )

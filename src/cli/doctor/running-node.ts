@@ -37,9 +37,9 @@ interface Member {
   readonly self: boolean
   readonly health: string
   readonly memberId: number | null
-  readonly hasNoCopies?: boolean
+  readonly hasNoReplicas?: boolean
   readonly multiaddrs: readonly string[]
-  readonly answer?: string
+  readonly response?: string
   readonly version?: string | null
   readonly cannotReach?: readonly string[] | null
 }
@@ -49,17 +49,17 @@ const AREA_BY_CODE: Readonly<Record<string, Area>> = {
   disk_full: 'disk',
   disk_short: 'disk',
   disk_hangs: 'disk',
-  writes_refused: 'disk',
+  writes_rejected: 'disk',
   values_lost: 'disk',
-  copies_differ: 'disk',
-  copies_outvoted: 'disk',
-  copies_damaged: 'disk',
+  replicas_differ: 'disk',
+  replicas_outvoted: 'disk',
+  replicas_damaged: 'disk',
   records_damaged: 'disk',
   scrub_overdue: 'disk',
   clock_skew: 'clock',
   members_separated: 'reachability',
   single_relay: 'reachability',
-  cut_off: 'reachability',
+  isolated: 'reachability',
   out_of_reach: 'reachability',
   mixed_versions: 'versions',
   cluster_version_held_back: 'versions',
@@ -87,7 +87,7 @@ export async function contact(node: NodeClient, machine: Machine): Promise<Conta
 export async function runningDiagnoses(reached: Contact, machine: Machine): Promise<Diagnosis[]> {
   const { node, status } = reached
   const failed = (error: unknown): Diagnosis[] => [
-    diagnosesOf('cluster').warning('no_answer', messageOf(error), 'Run this again, or try another node.')
+    diagnosesOf('cluster').warning('no_response', messageOf(error), 'Run this again, or try another node.')
   ]
   const parts = await Promise.all([
     node
@@ -158,14 +158,14 @@ async function reachDiagnoses(
   members: readonly Member[]
 ): Promise<Diagnosis[]> {
   const { ok, skipped, warning } = diagnosesOf('reachability')
-  if (members.some(({ self, hasNoCopies }) => self && hasNoCopies === true))
+  if (members.some(({ self, hasNoReplicas }) => self && hasNoReplicas === true))
     return [skipped('not_joined', `${name} is a member without replicas, so no node needs to reach it.`)]
   if (members.some(({ self, memberId }) => self && memberId === null))
     return [skipped('not_joined', `${name} is not a member of a cluster yet.`)]
   const others = members.filter(({ self, memberId }) => !self && memberId !== null)
   if (others.length === 0) return [ok('alone', `${name} is the only member.`)]
   const blocked = others.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)
-  const answering = others.filter((member) => member.answer === 'given' && !blocked.includes(member.name))
+  const answering = others.filter((member) => member.response === 'given' && !blocked.includes(member.name))
   const found: Diagnosis[] = []
   const addresses = someOf(multiaddrs.map((each) => endpointText(endpointOf(each))))
   if (blocked.length > 0)

@@ -5,7 +5,7 @@ export interface AdvisedMember {
   /** Empty if no node with this name has joined yet. */
   readonly peer: string
   readonly memberId?: number | null
-  readonly hasNoCopies?: boolean
+  readonly hasNoReplicas?: boolean
   readonly leaving?: boolean
   readonly revoked?: boolean
   /** The number of partitions that the cluster map places on this member. */
@@ -71,7 +71,7 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
   // A new node hears from the coordinator that no replicas are missing, which can be later than its tolerance rises.
   // Until then, the careful advice wins.
   const isAwaitingCopies =
-    (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('copies: this node is new'))
+    (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('redundancy: this node is new'))
   // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would
   // split the cluster.
   const isSecretWrong = reasons.some((reason) => reason.includes('cluster.secret'))
@@ -145,7 +145,7 @@ function missingAdvice(
   }
   const isSuccessorWaiting = members.some(
     (other) =>
-      other.name === name && other.memberId === null && other.hasNoCopies !== true && !isUnreachable(other.health)
+      other.name === name && other.memberId === null && other.hasNoReplicas !== true && !isUnreachable(other.health)
   )
   return isSuccessorWaiting
     ? `a new node waits to replace ${name}, which cannot be reached; if the old one is permanently lost: ${leave}`

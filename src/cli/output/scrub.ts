@@ -31,13 +31,13 @@ type MemberFinding = Omit<Finding, 'state'> & { readonly member: string }
 /** What `gokeydb scrub --json` prints. */
 export interface ScrubResult {
   /** `faulty` if something is still damaged, differs or is lost; else `incomplete` if a member was not scrubbed. */
-  readonly outcome: 'whole' | 'faulty' | 'incomplete'
+  readonly outcome: 'intact' | 'faulty' | 'incomplete'
   readonly readBytes: number
   readonly elapsedMs: number
   readonly members: ReadonlyArray<{
     readonly name: string
     /** Why the member was not scrubbed completely, or null. */
-    readonly problem: string | null
+    readonly error: string | null
     readonly damagedBuckets: number
     readonly differingBuckets: number
     readonly omittedFindings: number
@@ -83,10 +83,10 @@ export function resultLines(result: ScrubResult): string[] {
     [lost.length, 'lost']
   ] as const
   const found = counts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`)
-  const scrubbed = members.filter(({ problem }) => problem === null).length
+  const scrubbed = members.filter(({ error }) => error === null).length
   const of = scrubbed === members.length ? countText(scrubbed, 'member') : `${scrubbed} of ${members.length} members`
   const verdict = {
-    whole: 'All replicas are intact.',
+    intact: 'All replicas are intact.',
     faulty: 'Faults remain.',
     incomplete: 'The scrub is incomplete.'
   }
@@ -98,7 +98,7 @@ export function resultLines(result: ScrubResult): string[] {
     ...members.flatMap(({ name, omittedFindings: count }) =>
       count === 0 ? [] : `${name} has ${countText(count, 'more finding')}, which did not fit into its response`
     ),
-    ...members.flatMap(({ name, problem }) => (problem === null ? [] : `not scrubbed: ${name} ${problem}`)),
+    ...members.flatMap(({ name, error }) => (error === null ? [] : `not scrubbed: ${name} ${error}`)),
     lost.length > 0 && 'No replica has a good copy of what is lost. Set those keys again, or delete them.',
     lost.some(({ db, key }) => db !== undefined && key === undefined) &&
       'To learn the keys of those collections, run: gokeydb export --skip-lost > /dev/null',

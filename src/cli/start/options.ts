@@ -52,8 +52,8 @@ export const START_FLAGS = {
     key: 'storage.memory',
     help: "the memory that a node may use, such as 256MiB (default: its container's limit)"
   },
-  'no-copies': {
-    key: 'storage.copies',
+  'no-replicas': {
+    key: 'storage.hold_replicas',
     sets: 'false',
     help: 'this node only passes requests on; it stores nothing, and may vanish at any time'
   },

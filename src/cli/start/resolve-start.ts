@@ -79,10 +79,10 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
       'network.mdns',
       'needs a secret, so that the clusters of neighbours stay apart: give all nodes the same cluster.secret, or --secret-file'
     )
-  if (!settings.hasNoCopies) return result
+  if (!settings.hasNoReplicas) return result
   if (settings.join.length === 0 && !settings.hasMdns)
     return refuse(
-      'storage.copies',
+      'storage.hold_replicas',
       'needs a cluster to join, because a member without replicas never bootstraps one: add --join or --mdns'
     )
   // A member without replicas only dials out, and has no data to move when it stops.

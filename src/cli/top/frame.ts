@@ -99,11 +99,11 @@ function header({ url, overview, activity, plan, trouble }: Picture): Section {
       : { text: `Last known: ${health.summary}` },
     { text: rates },
     ...members
-      .flatMap(({ name, copying }) =>
-        !copying
+      .flatMap(({ name, replicaTransfer }) =>
+        !replicaTransfer
           ? []
           : {
-              text: `${barText(copying.done / copying.total)} ${name} is receiving replicas, ${copying.done} of ${countText(copying.total, 'partition')}`
+              text: `${barText(replicaTransfer.done / replicaTransfer.total)} ${name} is receiving replicas, ${replicaTransfer.done} of ${countText(replicaTransfer.total, 'partition')}`
             }
       )
       .slice(0, BARS_MAX),
@@ -160,11 +160,11 @@ function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined
       Number(a.health === 'alive') - Number(b.health === 'alive') ||
       a.name.localeCompare(b.name, 'en', { numeric: true })
   )
-  const rows = sorted.map(({ name, self, health, leaving, revoked, copying, masters, replicas }) => {
+  const rows = sorted.map(({ name, self, health, leaving, revoked, replicaTransfer, masters, replicas }) => {
     const rates = activity?.nodes.find((node) => node.name === name)?.rates
     return [
       `${name}${self ? ' *' : ''}`,
-      revoked ? 'revoked' : health !== 'alive' ? health : leaving ? 'leaving' : copying ? 'transferring' : health,
+      revoked ? 'revoked' : health !== 'alive' ? health : leaving ? 'leaving' : replicaTransfer ? 'transferring' : health,
       String(masters),
       String(replicas),
       rateText(rates?.readsPerSecond),

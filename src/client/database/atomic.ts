@@ -25,7 +25,7 @@ import type {
   ReadOptions,
   SetExpiryOptions
 } from './types.js'
-import { answerLost, entryOf, fenceChecks, fenceError, sumOf } from './view.js'
+import { resultLost, entryOf, fenceChecks, fenceError, sumOf } from './view.js'
 import type { View } from './view.js'
 
 /**
@@ -142,12 +142,12 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
       const stored = answer.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
       const results: unknown[] = []
       for (const [index, result] of stored.entries()) {
-        if (result === undefined) throw answerLost()
+        if (result === undefined) throw resultLost()
         try {
           results.push(await this.#decoders[index]?.(result))
         } catch (error) {
           throw isWrite(transaction) && transaction.operations[index]?.op === 'get'
-            ? answerLost(messageOf(error), error)
+            ? resultLost(messageOf(error), error)
             : error
         }
       }

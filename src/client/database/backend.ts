@@ -159,7 +159,7 @@ export interface Member {
   /** Whether the member is moving its replicas away, to leave the cluster permanently. */
   readonly leaving: boolean
   /** Set for a member without replicas. It is listed only by itself, and by the nodes that it is connected to. */
-  readonly hasNoCopies?: true
+  readonly hasNoReplicas?: true
   /** The member's rack or data centre. Absent if it was started without a zone. */
   readonly zone?: string
   /** The libp2p addresses at which other nodes reach the member. */

@@ -46,7 +46,7 @@ import type {
   WatchOptions,
   WriteOptions
 } from './types.js'
-import { answerLost, entryOf, fenceChecks, fenceError, sumOf, wrongType } from './view.js'
+import { resultLost, entryOf, fenceChecks, fenceError, sumOf, wrongType } from './view.js'
 import type { View } from './view.js'
 import { Watch } from './watch.js'
 
@@ -464,7 +464,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * database. Its directory can then be deleted. Other calls work while the data moves, which may take up to 30
    * minutes. `close` ends the wait, unless `leaveOnClose` is set.
    *
-   * @throws {GoKeyDbError} `change_refused` if too few members would remain: start the new instance first.
+   * @throws {GoKeyDbError} `change_rejected` if too few members would remain: start the new instance first.
    * `change_unknown` if the others stop responding; the node may still leave later. `invalid_argument` after `connect`.
    * After an error, the database stays open
    */
@@ -499,7 +499,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const { handle, database } = this.#view
     const answer = await handle.transact({ database, checks: [], operations: [{ op: 'get', key }] }, options)
     const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
-    if (result === undefined) throw refusal('unexpected_answer', 'the response to a read has no result')
+    if (result === undefined) throw refusal('unexpected_response', 'the response to a read has no result')
     const { value, type, revision, expiresAtMs } = result
     return revision === undefined ? undefined : { key, value, type, revision, expiresAtMs }
   }
@@ -531,7 +531,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   async #resultOf(operation: Operation, given: WriteOptions): Promise<OperationResult> {
     const result = (await this.#write(operation, given)).results?.[0]
-    if (result === undefined) throw answerLost()
+    if (result === undefined) throw resultLost()
     return result
   }
 

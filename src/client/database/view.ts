@@ -44,16 +44,16 @@ export function fenceChecks(database: number, given: FenceOptions): Check[] {
 export const fenceError = (key: Bytes): GoKeyDbError =>
   refusal('lock_lost', `the lock ${quoted(key)} is no longer held; nothing was changed`)
 
-export const answerLost = (
+export const resultLost = (
   why = 'it had to be sent again, and the cluster has not kept its result',
   cause?: unknown
 ): GoKeyDbError =>
-  new GoKeyDbError(`the write has taken effect once, but ${why}`, { code: 'answer_lost', outcome: 'committed', cause })
+  new GoKeyDbError(`the write has taken effect once, but ${why}`, { code: 'result_lost', outcome: 'committed', cause })
 
 /** The result of an `add`, in the type of its amount. */
 export function sumOf({ value = '' }: OperationResult, by: unknown): number | bigint {
   const sum = BigInt(typeof value === 'string' ? value : String.fromCharCode(...value))
   if (typeof by === 'bigint') return sum
-  if (!Number.isSafeInteger(Number(sum))) throw answerLost(`a number cannot hold the sum ${sum}; add a bigint instead`)
+  if (!Number.isSafeInteger(Number(sum))) throw resultLost(`a number cannot hold the sum ${sum}; add a bigint instead`)
   return Number(sum)
 }

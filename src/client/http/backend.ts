@@ -192,13 +192,13 @@ export class HttpBackend implements Backend {
 
   async members(options: RequestOptions = {}): Promise<readonly Member[]> {
     return (await this.nodes.members(options)).map(
-      ({ name, peer, health, leaving, hasNoCopies, zone, multiaddrs, http }) =>
+      ({ name, peer, health, leaving, hasNoReplicas, zone, multiaddrs, http }) =>
         ({
           name,
           peer,
           health,
           leaving,
-          ...(hasNoCopies === true && { hasNoCopies }),
+          ...(hasNoReplicas === true && { hasNoReplicas }),
           ...(zone !== undefined && { zone }),
           multiaddrs,
           url: http === '' ? undefined : http

@@ -96,7 +96,7 @@ export function errorIn(body: JsonObject | undefined): GoKeyDbError | undefined 
 
 export const unexpectedAnswer = (what: string, outcome: Outcome): GoKeyDbError =>
   new GoKeyDbError(`the response is not from a GoKeyDB node (${what}); check the address`, {
-    code: 'unexpected_answer',
+    code: 'unexpected_response',
     outcome
   })
 

@@ -34,7 +34,7 @@ export interface Door {
   readonly token: string
 }
 
-type Reply = { readonly status: number; readonly body: string } | 'unsent' | 'unanswered'
+type Reply = { readonly status: number; readonly body: string } | 'unsent' | 'unresponsive'
 
 /** A minimal HTTP client. The library's retries and failover would hide the responses that have to be verified. */
 export class HttpClusterClient implements ClusterClient {
@@ -51,9 +51,9 @@ export class HttpClusterClient implements ClusterClient {
 
   async set(node: string, { key, value, ttlMs }: Parameters<ClusterClient['set']>[1]): Promise<WriteOutcome> {
     const reply = await this.#ask(node, 'POST', `/set?ttl=${ttlMs / 1000}&`, { key, value })
-    if (typeof reply === 'string') return reply === 'unsent' ? 'refused' : 'unknown'
+    if (typeof reply === 'string') return reply === 'unsent' ? 'rejected' : 'unknown'
     if (reply.status === 200) return 'acknowledged'
-    return errorIn(parseObject(reply.body))?.outcome === 'unchanged' ? 'refused' : 'unknown'
+    return errorIn(parseObject(reply.body))?.outcome === 'unchanged' ? 'rejected' : 'unknown'
   }
 
   async get(node: string, key: string): Promise<Found> {
@@ -119,7 +119,7 @@ export class HttpClusterClient implements ClusterClient {
               resolve({ status: response.statusCode ?? 0, body })
             },
             () => {
-              resolve('unanswered')
+              resolve('unresponsive')
             }
           )
         }
@@ -132,7 +132,7 @@ export class HttpClusterClient implements ClusterClient {
         else isConnected = true
       })
       sent.on('error', () => {
-        resolve(isConnected ? 'unanswered' : 'unsent')
+        resolve(isConnected ? 'unresponsive' : 'unsent')
       })
       sent.end(json === undefined ? undefined : JSON.stringify(json))
     })

@@ -7,7 +7,7 @@ import type { ClusterClient } from './cluster-client.js'
 import { isLabMessage } from './messages.js'
 import type { LabAnswer, LabCall, ToNode, ToSupervisor } from './messages.js'
 import type { Fault, FaultKind, LabNodeState, LabReport } from './report.js'
-import { scenarioProblem, scenarioYaml } from './scenario.js'
+import { scenarioError, scenarioYaml } from './scenario.js'
 import type { Layout } from './scenario.js'
 
 /**
@@ -62,7 +62,7 @@ interface Lasting {
   awaitedId: number | undefined
 }
 
-const refused = (reason: string): KvErrorDetail => ({ code: 'change_refused', reason })
+const refused = (reason: string): KvErrorDetail => ({ code: 'change_rejected', reason })
 
 /**
  * The supervisor's side of the fault lab: it serves the calls that nodes relay, and remembers what was done
@@ -87,7 +87,7 @@ export class Lab {
     if (!isLabMessage<ToSupervisor>(message)) return
     if (message.lab === 'call') {
       this.#world.processes.send(from, {
-        lab: 'answer',
+        lab: 'response',
         id: message.id,
         answer: this.#answer(from, message.id, message.call)
       })
@@ -290,7 +290,7 @@ export class Lab {
 
   #scenario(partitions: number | undefined): LabAnswer {
     const layout = { ...this.#world.layout, partitions: partitions ?? this.#world.layout.partitions }
-    const problem = scenarioProblem(layout, this.#faults)
+    const problem = scenarioError(layout, this.#faults)
     return problem === undefined
       ? { kind: 'scenario', yaml: scenarioYaml(layout, this.#faults, this.#nowMs()) }
       : { kind: 'failed', detail: refused(problem) }
@@ -305,7 +305,7 @@ export class Lab {
       nodes: this.#nodes(),
       faults: this.#faults,
       check: this.#check?.report() ?? null,
-      scenarioProblem: scenarioProblem(this.#world.layout, this.#faults) ?? null
+      scenarioError: scenarioError(this.#world.layout, this.#faults) ?? null
     }
   }
 

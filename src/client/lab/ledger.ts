@@ -2,7 +2,7 @@ import type { CheckCounts, ViolationKind } from './report.js'
 
 const EXAMPLES_MAX = 5
 
-export type WriteOutcome = 'acknowledged' | 'refused' | 'unknown'
+export type WriteOutcome = 'acknowledged' | 'rejected' | 'unknown'
 
 /** The only write that a key ever gets. */
 export interface Write {
@@ -21,7 +21,7 @@ export interface Write {
 export class Ledger {
   readonly #counts = {
     acknowledged: 0,
-    refused: 0,
+    rejected: 0,
     unknown: 0,
     reads: 0,
     foundAgain: 0,
@@ -53,7 +53,7 @@ export class Ledger {
     if (outcome === 'acknowledged') {
       if (found === value) this.#counts.foundAgain++
       else this.#violate('lost', `${key} ${stateOf(found)}, although ${node} acknowledged its write`)
-    } else if (outcome === 'refused') {
+    } else if (outcome === 'rejected') {
       if (found === undefined) this.#counts.stayedAbsent++
       else this.#violate('phantom', `${key} exists, although ${node} rejected its write as "unchanged"`)
     }

@@ -19,7 +19,7 @@ export type LabAnswer =
 /** Messages over the ipc channel of a node. The field `lab` tells them from those of other process managers. */
 export type ToNode =
   | { readonly lab: 'hello' }
-  | { readonly lab: 'answer'; readonly id: number; readonly answer: LabAnswer }
+  | { readonly lab: 'response'; readonly id: number; readonly answer: LabAnswer }
   | { readonly lab: 'cut'; readonly isCut: boolean }
 
 export type ToSupervisor =

@@ -66,7 +66,7 @@ export class LabRelay {
 
   #receive(message: ToNode): void {
     if (message.lab === 'hello') this.#isAvailable = true
-    else if (message.lab === 'answer') this.#waiting.get(message.id)?.(message.answer)
+    else if (message.lab === 'response') this.#waiting.get(message.id)?.(message.answer)
     else if (message.lab === 'cut' && this.#isAvailable) this.onCut(message.isCut)
   }
 }

@@ -31,7 +31,7 @@ export type ViolationKind = 'lost' | 'stale' | 'phantom'
 export interface CheckCounts {
   /** Writes by their outcome. */
   readonly acknowledged: number
-  readonly refused: number
+  readonly rejected: number
   readonly unknown: number
   /** Completed reads of a write that was acknowledged just before. */
   readonly reads: number
@@ -66,7 +66,7 @@ export interface LabReport {
   /** The running check or the last one. */
   readonly check: CheckReport | null
   /** Why `GET /v1/lab/scenario` would be rejected, or null. */
-  readonly scenarioProblem: string | null
+  readonly scenarioError: string | null
 }
 
 /** `GET /v1/lab`. It is no error if there is no lab for this client, so that the web UI can probe for one. */

@@ -21,7 +21,7 @@ export interface Layout {
 }
 
 /** Why no scenario can be generated, or undefined if one can. */
-export function scenarioProblem({ names }: Layout, faults: readonly Fault[]): string | undefined {
+export function scenarioError({ names }: Layout, faults: readonly Fault[]): string | undefined {
   if (names.length > NODES_MAX)
     return `the simulator runs at most ${NODES_MAX} nodes, and this cluster has ${names.length}`
   return faults.length === 0 ? 'no fault has been caused yet' : undefined
@@ -35,7 +35,7 @@ interface Event {
 
 /**
  * The faults as a file for `gokeydb sim --scenario`. Active faults end after the last step. Only if there is no
- * `scenarioProblem`.
+ * `scenarioError`.
  */
 export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: number): string {
   const { names, partitions, groups, replicas } = layout

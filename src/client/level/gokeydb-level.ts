@@ -18,11 +18,11 @@ export interface GoKeyDbLevelOptions<K, V>
   /** 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
   readonly database: number
   /**
-   * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `refuse`. With
+   * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `reject`. With
    * `split` it is written in parts, in order, and is not atomic: others may see a part, and after a failure the first
    * parts stay.
    */
-  readonly largeBatches?: 'refuse' | 'split' | undefined
+  readonly largeBatches?: 'reject' | 'split' | undefined
 }
 
 type BatchOperation =
@@ -165,7 +165,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
       })
       if (answer.kind === 'committed' && answer.results?.length === keys.length) return answer.results
       throw new GoKeyDbError('the response to a read has no results', {
-        code: 'unexpected_answer',
+        code: 'unexpected_response',
         outcome: 'unchanged'
       })
     } catch (error) {

@@ -18,7 +18,7 @@ export interface ImportResult {
   readonly keptCount: number
   readonly expiredCount: number
   readonly vanishedCount: number
-  readonly refusedCounts: Readonly<Partial<Record<Reason, number>>>
+  readonly rejectedCounts: Readonly<Partial<Record<Reason, number>>>
   /** Why the import has stopped before the end of its source. */
   readonly failure?: { readonly side: 'source' | 'cluster'; readonly error: unknown }
 }
@@ -29,10 +29,10 @@ export async function importKeys(
   { cluster, replace, onRefusal }: ImportRequest,
   observer: Observer
 ): Promise<ImportResult> {
-  const refusedCounts: Partial<Record<Reason, number>> = {}
+  const rejectedCounts: Partial<Record<Reason, number>> = {}
   let [readCount, vanishedCount, seenCount] = [0, 0, 0]
   const report = (refusal: Refusal): void => {
-    refusedCounts[refusal.reason] = (refusedCounts[refusal.reason] ?? 0) + 1
+    rejectedCounts[refusal.reason] = (rejectedCounts[refusal.reason] ?? 0) + 1
     onRefusal(refusal)
   }
   const onRejected = ({ database, key }: KeyName, problem: string): void => {
@@ -44,7 +44,7 @@ export async function importKeys(
   let side: 'source' | 'cluster' = 'source'
   const result = (): ImportResult => {
     const { writtenCount = 0, keptCount = 0, expiredCount = 0 } = writer?.totals ?? {}
-    return { readCount, writtenCount, keptCount, expiredCount, vanishedCount, refusedCounts }
+    return { readCount, writtenCount, keptCount, expiredCount, vanishedCount, rejectedCounts }
   }
   try {
     for await (const { entries, refusals, share, inside, vanishedCount: count } of batches) {

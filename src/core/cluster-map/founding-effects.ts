@@ -1,12 +1,12 @@
 import type { ClusterId, PeerId } from '../../base/index.js'
-import type { ClusterMessage, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMessage, RejectionCode } from '../../../protocols/cluster/index.js'
 import type { FoundingEffect } from './founding-types.js'
 
 export const send = (peer: PeerId, message: ClusterMessage): FoundingEffect => ({ kind: 'send', peer, message })
 
 export function refuse(
   peer: PeerId,
-  code: RefusalCode,
+  code: RejectionCode,
   reason: string,
   clusterId: ClusterId | undefined
 ): FoundingEffect {

@@ -1,15 +1,15 @@
 /**
  * Bootstrap among nodes that were started with `expect` (`BOOTSTRAP.md`, "Bootstrapping with an expected node count"). Each node sends the
- * others its `FoundStatus`, and derives all that it does from the last status of each. So a lost status only causes a
+ * others its `BootstrapStatus`, and derives all that it does from the last status of each. So a lost status only causes a
  * delay.
  */
 import { toClusterId, type ClusterId, type PeerId } from '../../base/index.js'
 import {
-  clusterMapProblem,
+  validateClusterMap,
   EXPECTED_NODE_COUNT_MAX,
-  FOUND_PROMISE_COUNT_MAX,
+  BOOTSTRAP_PROMISE_COUNT_MAX,
   type ClusterMap,
-  type FoundPromise
+  type BootstrapPromise
 } from '../../../protocols/cluster/index.js'
 import type {
   Fellow,
@@ -28,7 +28,7 @@ import { foundMap } from './map.js'
 export const NOT_GATHERED: Gathering = {
   kind: 'gathering',
   fellows: new Map(),
-  obstacle: 'this node is starting',
+  blocker: 'this node is starting',
   proposal: undefined
 }
 
@@ -54,13 +54,14 @@ export function stepGathering(
 
   const effects: FoundingEffect[] = record === before ? [] : [{ kind: 'persist', record }]
   const { proposal: map } = phase
-  const isToThis = ({ proposer, round }: FoundPromise): boolean => proposer === setup.ownPeer && round === record.round
+  const isToThis = ({ proposer, round }: BootstrapPromise): boolean =>
+    proposer === setup.ownPeer && round === record.round
   if (map !== undefined && partners.every(({ status }) => status.promises.some(isToThis))) {
     return {
       state: { record, phase: { kind: 'member', clusterId: map.clusterId } },
       effects: [
         ...effects,
-        { kind: 'found', map },
+        { kind: 'bootstrap', map },
         ...partners.map(({ peer }): FoundingEffect => ({ kind: 'offer-map', peer }))
       ]
     }
@@ -71,7 +72,7 @@ export function stepGathering(
 }
 
 function withInput(phase: Gathering, input: GatheringInput): Gathering {
-  if (input.kind === 'obstacle') return { ...phase, obstacle: input.obstacle }
+  if (input.kind === 'blocker') return { ...phase, blocker: input.blocker }
   const fellows = new Map(phase.fellows)
   if (input.kind === 'status') fellows.set(input.fellow.peer, input.fellow)
   else fellows.delete(input.peer)
@@ -80,10 +81,10 @@ function withInput(phase: Gathering, input: GatheringInput): Gathering {
 
 /** The status that this node announces to its bootstrap peers. It may be sent only when the record is durable. */
 export function ownStatus(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): OwnStatus {
-  const { obstacle, isStranded, isCandidate, favourite } = assess(setup, record, phase)
+  const { blocker, isStranded, isCandidate, favourite } = assess(setup, record, phase)
   return {
     configuration: setup.configuration,
-    obstacle,
+    blocker,
     round: record.round ?? 0,
     proposal: phase.proposal,
     promised: record.promised?.map.clusterId,
@@ -96,13 +97,13 @@ export function ownStatus(setup: FoundingSetup, record: FoundingRecord, phase: G
 
 /** The part of a status that others act on, apart from the record. A change of it is announced at once. */
 function gistOf(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): string {
-  const { obstacle, isStranded, isCandidate, favourite } = assess(setup, record, phase)
-  return [obstacle === '', isStranded, isCandidate, favourite, phase.proposal === undefined].join()
+  const { blocker, isStranded, isCandidate, favourite } = assess(setup, record, phase)
+  return [blocker === '', isStranded, isCandidate, favourite, phase.proposal === undefined].join()
 }
 
 export interface Assessment {
   /** Why this node can neither propose nor promise, based on local knowledge. Empty if nothing blocks it. */
-  readonly obstacle: string
+  readonly blocker: string
   /**
    * Whether this node has made a promise to a proposer that is no longer a bootstrap peer, and so may never release it.
    */
@@ -120,9 +121,9 @@ export interface Assessment {
 export function assess(setup: FoundingSetup, { promised }: FoundingRecord, phase: Gathering): Assessment {
   const fellows = [...phase.fellows.values()].sort(byPeer)
   const unlike = fellows.find(({ status }) => status.configuration !== setup.configuration)
-  const obstacle =
+  const blocker =
     unlike === undefined
-      ? phase.obstacle
+      ? phase.blocker
       : `${unlike.name} was started with ${unlike.status.configuration}, but ${setup.ownName} with ${setup.configuration}: give all nodes the same`
   const isStranded = promised?.promises.some(({ proposer }) => !phase.fellows.has(proposer)) === true
   const resumed = isStranded ? promised?.map : undefined
@@ -130,8 +131,8 @@ export function assess(setup: FoundingSetup, { promised }: FoundingRecord, phase
     ({ status }) => !status.isStranded || (resumed !== undefined && status.promised === resumed.clusterId)
   )
   const isCandidate =
-    obstacle === '' &&
-    fellows.every(({ status }) => status.obstacle === '') &&
+    blocker === '' &&
+    fellows.every(({ status }) => status.blocker === '') &&
     (resumed === undefined ? withOwnNames(setup, partners) : partners).length + 1 >= expectedOf(setup) &&
     (resumed === undefined || hasQuorums(resumed, peersOf(setup, partners)))
   const candidates = [
@@ -140,7 +141,7 @@ export function assess(setup: FoundingSetup, { promised }: FoundingRecord, phase
   ].sort(byPeer)
   // A cluster that may exist already takes precedence over a new one.
   const favourite = (candidates.find(({ status }) => status.isStranded) ?? candidates[0])?.peer
-  return { obstacle, isStranded, partners, isCandidate, favourite }
+  return { blocker, isStranded, partners, isCandidate, favourite }
 }
 
 export const expectedOf = (setup: FoundingSetup): number => setup.expected?.count ?? Infinity
@@ -191,11 +192,11 @@ function withPromise(setup: FoundingSetup, record: FoundingRecord, phase: Gather
   const status = phase.fellows.get(proposer)?.status
   const map = status?.proposal
   const promises = record.promised?.promises ?? []
-  if (status === undefined || map === undefined || assess(setup, record, phase).obstacle !== '') return record
+  if (status === undefined || map === undefined || assess(setup, record, phase).blocker !== '') return record
   if (record.promised !== undefined && record.promised.map.clusterId !== map.clusterId) return record
-  if (promises.length >= FOUND_PROMISE_COUNT_MAX || promises.some((promise) => promise.proposer === proposer))
+  if (promises.length >= BOOTSTRAP_PROMISE_COUNT_MAX || promises.some((promise) => promise.proposer === proposer))
     return record
-  if (clusterMapProblem(map) !== undefined) return record
+  if (validateClusterMap(map) !== undefined) return record
   return {
     ...record,
     accepted: map.clusterId,

@@ -74,7 +74,7 @@ export function stepProposing(
       if (phase.kind === 'proposing' && input.clusterId === phase.clusterId)
         return accept(setup, state, phase, input, nowMs)
       return contend(state, input.peer, input.clusterId)
-    case 'refusal':
+    case 'rejection':
       return input.clusterId === undefined || !PROVING_CODES.has(input.code)
         ? undefined
         : supersede(setup, state, input.peer, input.clusterId)
@@ -84,7 +84,7 @@ export function stepProposing(
 }
 
 /** Rejection codes that name the cluster to which the other node belongs, or which it has accepted. */
-const PROVING_CODES: ReadonlySet<string> = new Set(['founding_refused', 'foreign_cluster'])
+const PROVING_CODES: ReadonlySet<string> = new Set(['bootstrap_rejected', 'foreign_cluster'])
 
 /**
  * Proposes the new cluster to a node from the configuration file that has connected and belongs to no cluster. The
@@ -108,7 +108,7 @@ function onHello(
 
 function propose(setup: FoundingSetup, { clusterId, promised }: Proposing, peer: PeerId): FoundingEffect {
   return send(peer, {
-    kind: 'found-propose',
+    kind: 'bootstrap-propose',
     clusterId,
     configuration: setup.configuration,
     supersedes: promised.get(peer)
@@ -165,7 +165,7 @@ function foundOrWait(setup: FoundingSetup, state: FoundingState, phase: Proposin
   return {
     state: { record: state.record, phase: { kind: 'member', clusterId } },
     effects: [
-      { kind: 'found', map },
+      { kind: 'bootstrap', map },
       ...[...acceptances.values()].map((peer): FoundingEffect => ({ kind: 'offer-map', peer }))
     ]
   }

@@ -55,14 +55,14 @@ function describeGathering(setup: FoundingSetup, record: FoundingRecord, phase: 
   const expected = expectedOf(setup)
   const missing = expected - names.length
   const shown = names.slice(0, NAMES_SHOWN_MAX).join(', ') + (names.length > NAMES_SHOWN_MAX ? ', …' : '')
-  const { obstacle, isStranded } = assess(setup, record, phase)
+  const { blocker, isStranded } = assess(setup, record, phase)
   const twin = fellows.find((fellow) => !counted.includes(fellow))
-  const hindered = fellows.find(({ status }) => status.obstacle !== '')
+  const hindered = fellows.find(({ status }) => status.blocker !== '')
   const stranded = fellows.filter(({ status }) => status.isStranded).map(({ name }) => name)
   return [
     `waiting to bootstrap a cluster of ${expected}: found ${shown}; ${missing > 0 ? missing : 'none'} missing`,
     twin === undefined ? '' : `two nodes are named ${twin.name}, and count as one: give each its own --name`,
-    obstacle === '' && hindered !== undefined ? `${hindered.name} says: ${hindered.status.obstacle}` : obstacle,
+    blocker === '' && hindered !== undefined ? `${hindered.name} says: ${hindered.status.blocker}` : blocker,
     isStranded ? describeStranded(setup, record, phase) : '',
     isStranded || stranded.length === 0
       ? ''

@@ -2,9 +2,9 @@ import type { ClusterId, NodeName, PeerId } from '../../base/index.js'
 import type {
   ClusterMap,
   ClusterMessage,
-  FoundPromise,
-  FoundStatus,
-  RefusalCode
+  BootstrapPromise,
+  BootstrapStatus,
+  RejectionCode
 } from '../../../protocols/cluster/index.js'
 import type { GivenZones } from './member-steps.js'
 
@@ -28,7 +28,7 @@ export interface FoundingNode {
 }
 
 /** The status that a node sends to its bootstrap peers, without the list of its neighbours. */
-export type OwnStatus = Omit<FoundStatus, 'kind' | 'neighbours'>
+export type OwnStatus = Omit<BootstrapStatus, 'kind' | 'neighbours'>
 
 /** A connected node that was started with `expect` and has no cluster either, with its last status. */
 export interface Fellow extends FoundingNode {
@@ -100,7 +100,7 @@ export interface FoundingRecord {
   /**
    * The first map of cluster `accepted`, and the proposals of it that an `expecting` node has promised: at least one.
    */
-  readonly promised?: { readonly map: ClusterMap; readonly promises: readonly FoundPromise[] }
+  readonly promised?: { readonly map: ClusterMap; readonly promises: readonly BootstrapPromise[] }
 }
 
 /** The records on disk at the start. */
@@ -117,7 +117,7 @@ export interface Gathering {
   /**
    * Why a cluster may exist already, as text for operators. Empty if peer discovery has finished without finding one.
    */
-  readonly obstacle: string
+  readonly blocker: string
   /** The first map that this node proposes in `FoundingRecord.round`. Undefined once that round is withdrawn. */
   readonly proposal: ClusterMap | undefined
 }
@@ -126,7 +126,7 @@ export type GatheringInput =
   | { readonly kind: 'status'; readonly fellow: Fellow }
   /** A bootstrap peer has disconnected, become unresponsive, or joined a cluster. */
   | { readonly kind: 'absence'; readonly peer: PeerId }
-  | { readonly kind: 'obstacle'; readonly obstacle: string }
+  | { readonly kind: 'blocker'; readonly blocker: string }
 
 export type FoundingPhase =
   | Gathering
@@ -197,10 +197,10 @@ export type FoundingInput =
    * proposal.
    */
   | {
-      readonly kind: 'refusal'
+      readonly kind: 'rejection'
       readonly peer: PeerId
       readonly name: NodeName
-      readonly code: RefusalCode
+      readonly code: RejectionCode
       readonly clusterId: ClusterId | undefined
       readonly isFounded?: boolean
     }
@@ -209,7 +209,7 @@ export type FoundingInput =
 
 /**
  * An action that the caller has to execute. The order matters: the message of a `send`, `announce` or `offer-map` may
- * be sent only when every `persist`, `found` and `adopt` before it is durable. If a message contains a promise, the
+ * be sent only when every `persist`, `bootstrap` and `adopt` before it is durable. If a message contains a promise, the
  * `persist` of that promise is in the same step.
  */
 export type FoundingEffect =
@@ -220,7 +220,7 @@ export type FoundingEffect =
   /** Send this node's newest map to the peer. */
   | { readonly kind: 'offer-map'; readonly peer: PeerId }
   /** The cluster exists once this map and the cluster's id are durable. Both are written in one batch. */
-  | { readonly kind: 'found'; readonly map: ClusterMap }
+  | { readonly kind: 'bootstrap'; readonly map: ClusterMap }
   /** Adopt the map and the id of its cluster, in one batch. */
   | { readonly kind: 'adopt'; readonly map: ClusterMap }
   /** Call `stepFounding` with a `tick` at this time. An earlier call does no harm. */

@@ -1,5 +1,5 @@
 import { assert, unreachable, type ClusterId, type PeerId } from '../../base/index.js'
-import { clusterMapProblem, type RefusalCode } from '../../../protocols/cluster/index.js'
+import { validateClusterMap, type RejectionCode } from '../../../protocols/cluster/index.js'
 import { refuse, requestMap, send } from './founding-effects.js'
 import { NOT_GATHERED, stepGathering } from './founding-expected.js'
 import { describeDifference } from './founding-report.js'
@@ -67,7 +67,7 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
       bound: new Map([[ownName, ownPeer]]),
       zones: new Map([[ownName, plan.ownZones]])
     })
-    return { state: { record: promises, phase: { kind: 'member', clusterId } }, effects: [{ kind: 'found', map }] }
+    return { state: { record: promises, phase: { kind: 'member', clusterId } }, effects: [{ kind: 'bootstrap', map }] }
   }
 }
 
@@ -81,7 +81,7 @@ export function stepFounding(
   input: FoundingInput,
   nowMs: number
 ): FoundingStep {
-  if (input.kind === 'status' || input.kind === 'absence' || input.kind === 'obstacle')
+  if (input.kind === 'status' || input.kind === 'absence' || input.kind === 'blocker')
     return state.phase.kind === 'gathering'
       ? stepGathering(setup, state.record, state.phase, input)
       : { state, effects: [] }
@@ -96,7 +96,7 @@ export function stepFounding(
       return { state, effects: answerLateAcceptance(state, input) }
     case 'map':
       return considerMap(setup, state, input)
-    case 'refusal':
+    case 'rejection':
       return considerRefusal(setup, state, input, nowMs)
     case 'tick':
       return { state, effects: [] }
@@ -149,16 +149,16 @@ function answerProposal(
   state: FoundingState,
   { peer, name, clusterId, configuration, supersedes }: Input<'proposal'>
 ): FoundingStep {
-  const refused = (code: RefusalCode, reason: string, own?: ClusterId): FoundingStep => ({
+  const refused = (code: RejectionCode, reason: string, own?: ClusterId): FoundingStep => ({
     state,
     effects: [refuse(peer, code, reason, own)]
   })
   const own = settledClusterId(state)
-  if (state.phase.kind === 'member') return refused('founding_refused', `this node belongs to cluster ${own}`, own)
+  if (state.phase.kind === 'member') return refused('bootstrap_rejected', `this node belongs to cluster ${own}`, own)
   if (setup.role === 'joiner' || setup.role === 'lone')
-    return refused('founding_refused', 'this node was told to join a cluster, not to bootstrap one')
+    return refused('bootstrap_rejected', 'this node was told to join a cluster, not to bootstrap one')
   if (setup.role === 'expecting')
-    return refused('founding_refused', 'this node was started with --expect, not with the configuration file')
+    return refused('bootstrap_rejected', 'this node was started with --expect, not with the configuration file')
   if (configuration !== setup.configuration) {
     return refused(
       'configuration_differs',
@@ -168,13 +168,14 @@ function answerProposal(
   if (setup.role === 'first-listed')
     return refused('name_taken', `this node is ${setup.ownName}, the first-listed, itself`)
   if (name !== setup.names[0])
-    return refused('founding_refused', `only ${setup.names[0]}, the first-listed, may found the cluster, not ${name}`)
+    return refused('bootstrap_rejected', `only ${setup.names[0]}, the first-listed, may found the cluster, not ${name}`)
   const isOther = own !== undefined && own !== clusterId
-  if (isOther && own !== supersedes) return refused('founding_refused', `this node accepted cluster ${own} before`, own)
+  if (isOther && own !== supersedes)
+    return refused('bootstrap_rejected', `this node accepted cluster ${own} before`, own)
   const record = { ...state.record, accepted: clusterId, contender: isOther ? own : state.record.contender }
   return {
     state: { record, phase: { kind: 'promised', clusterId } },
-    effects: [{ kind: 'persist', record }, send(peer, { kind: 'found-accept', clusterId })]
+    effects: [{ kind: 'persist', record }, send(peer, { kind: 'bootstrap-accept', clusterId })]
   }
 }
 
@@ -203,7 +204,7 @@ function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: Clu
   return [
     refuse(
       peer,
-      'founding_withdrawn',
+      'bootstrap_withdrawn',
       `cluster ${clusterId} will not be bootstrapped: this node belongs to cluster ${phase.clusterId}`,
       clusterId
     )
@@ -217,11 +218,11 @@ function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: Clu
 function considerRefusal(
   setup: FoundingSetup,
   state: FoundingState,
-  { peer, name, code, clusterId, isFounded }: Input<'refusal'>,
+  { peer, name, code, clusterId, isFounded }: Input<'rejection'>,
   nowMs: number
 ): FoundingStep {
   if (clusterId === undefined) return { state, effects: [] }
-  if (code !== 'founding_withdrawn')
+  if (code !== 'bootstrap_withdrawn')
     return { state, effects: isFounded === true ? [] : withdraw(state, peer, clusterId) }
   const isPromise = state.phase.kind === 'promised' && state.phase.clusterId === clusterId && name === setup.names[0]
   if (!isPromise || setup.role !== 'named') return { state, effects: [] }
@@ -242,7 +243,7 @@ function considerMap(setup: FoundingSetup, state: FoundingState, { peer, map }: 
   const own = settledClusterId(state)
   if (own !== undefined && map.clusterId !== own) return refused(refuseForeign(peer, own, map.clusterId))
   if (state.phase.kind === 'member') return { state, effects: [] }
-  const problem = clusterMapProblem(map)
+  const problem = validateClusterMap(map)
   if (problem !== undefined) return refused(refuse(peer, 'configuration_differs', `the map is wrong: ${problem}`, own))
   // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its
   // cluster by the other names in the configuration file. The first-listed node does not need these names: it learns

@@ -37,7 +37,7 @@ export {
   partitionById,
   type PlacedPartition
 } from './lookup.js'
-export { clusterMapProblem as findMapProblem } from '../../../protocols/cluster/index.js'
+export { validateClusterMap as findMapProblem } from '../../../protocols/cluster/index.js'
 export { foundMap, type FoundingPlan } from './map.js'
 export { applyMapCommand, isSystemVoter, placedByFileText } from './map-commands.js'
 export type { MapOutcome, MapStep } from './map-step.js'

@@ -1,7 +1,7 @@
 import { toBucket, toEpoch } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import {
-  clusterMapProblem,
+  validateClusterMap,
   PARTITION_REPLICA_COUNT_MAX,
   PLACED_BY_FILE,
   type ClusterMap,
@@ -181,7 +181,7 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
       )
     }
   )
-  const problem = clusterMapProblem(recovered)
+  const problem = validateClusterMap(recovered)
   return problem === undefined ? { map: recovered, outcome } : refuse(map, 'placement_impossible', problem)
 }
 

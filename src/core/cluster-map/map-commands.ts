@@ -11,7 +11,7 @@ import {
 import {
   MAP_MEMBER_COUNT_MAX,
   PLACED_BY_FILE,
-  clusterMapProblem,
+  validateClusterMap,
   type ClusterMap,
   type MapCommand,
   type MapMember
@@ -175,7 +175,7 @@ function applyPlace(
       : changed(map, {
           partitions: map.partitions.map((each, at) => (at === position ? { ...each, replicas: [...to] } : each))
         })
-  const problem = clusterMapProblem(step.map)
+  const problem = validateClusterMap(step.map)
   return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
 }
 

@@ -1,12 +1,12 @@
 import { toEpoch } from '../../base/index.js'
-import type { ClusterMap, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, RejectionCode } from '../../../protocols/cluster/index.js'
 
 /** The effect of a command on the map. */
 export type MapOutcome =
   | 'changed'
   /** The map is already as the command requests, for instance because the command was retried. */
   | 'unchanged'
-  | { readonly refused: RefusalCode; readonly reason: string }
+  | { readonly refused: RejectionCode; readonly reason: string }
 
 export interface MapStep {
   /** The map of the next epoch (version); if nothing has changed, the same object as before. */
@@ -20,6 +20,6 @@ export function changed(map: ClusterMap, change: Partial<ClusterMap>): MapStep {
 
 export const unchanged = (map: ClusterMap): MapStep => ({ map, outcome: 'unchanged' })
 
-export function refuse(map: ClusterMap, refused: RefusalCode, reason: string): MapStep {
+export function refuse(map: ClusterMap, refused: RejectionCode, reason: string): MapStep {
   return { map, outcome: { refused, reason } }
 }

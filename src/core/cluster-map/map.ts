@@ -15,7 +15,7 @@ import { zonesOf, type GivenZones } from './member-steps.js'
 import {
   PLACED_BY_FILE,
   SYSTEM_VOTER_COUNT_MAX,
-  clusterMapProblem,
+  validateClusterMap,
   type ClusterMap,
   type MapMember,
   type MapPartition
@@ -96,11 +96,11 @@ export function foundMap(plan: FoundingPlan): ClusterMap {
     replicaCount: replicaSets === undefined ? replicaCount : PLACED_BY_FILE,
     partitions,
     partitionIdMax: toPartitionId(partitionCount - 1),
-    foundingPartitionCount: partitionCount,
+    initialPartitionCount: partitionCount,
     plan: undefined,
     ...(clusterVersion > 1 ? { clusterVersion } : {})
   }
-  const problem = clusterMapProblem(map)
+  const problem = validateClusterMap(map)
   assert(problem === undefined, `the first map would be rejected by every other node: ${problem}`)
   return map
 }

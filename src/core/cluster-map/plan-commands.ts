@@ -1,6 +1,6 @@
 import { toEpoch, toMemberId } from '../../base/index.js'
 import type { Epoch, MemberId, NodeName } from '../../base/index.js'
-import { clusterMapProblem, PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
+import { validateClusterMap, PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type {
   ClusterMap,
   ClusterShape,
@@ -80,7 +80,7 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
     reason: ''
   }
   const step = changed(map, { members, memberIdMax, replicaCount: copies, plan })
-  const problem = clusterMapProblem(step.map)
+  const problem = validateClusterMap(step.map)
   return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
 }
 

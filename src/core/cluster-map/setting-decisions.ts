@@ -149,10 +149,10 @@ function completesFoundingGroups(
   { partitionCount, placement }: FileSettings
 ): boolean {
   const { groups } = fileShapeOf(partitionCount, placement)
-  const used = [...new Set(groups.slice(0, map.foundingPartitionCount).map((group) => group.join()))]
+  const used = [...new Set(groups.slice(0, map.initialPartitionCount).map((group) => group.join()))]
   const { leaving, missing } = outsidersOf(map, placement.names)
   return (
-    newestRequest(requests, 'placement')?.source === 'founding' &&
+    newestRequest(requests, 'placement')?.source === 'bootstrap' &&
     used.length < groups.length &&
     leaving.length + missing.length === 0 &&
     used.join(';') ===

@@ -124,7 +124,7 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
   let requests = withCancellation(map)
   for (const setting of SETTING_NAMES) {
     if (followedRequest(requests, setting)?.value === values[setting]) continue
-    const source = map.plan === undefined ? 'founding' : 'unknown'
+    const source = map.plan === undefined ? 'bootstrap' : 'unknown'
     const epoch = map.plan?.epoch ?? toEpoch(1)
     requests = withRequest(requests, {
       setting,
@@ -177,7 +177,7 @@ export const describeRequest = (request: SettingRequest): string => `"${request.
 /** Where a request came from, as text for operators. */
 export function describeSource({ source, node }: SettingRequest): string {
   switch (source) {
-    case 'founding':
+    case 'bootstrap':
       return 'the bootstrap of the cluster'
     case 'file':
       return `the file of ${node ?? 'a node'}`

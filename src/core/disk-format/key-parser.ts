@@ -17,7 +17,7 @@ import { DATA_KEY_OVERHEAD_BYTES, KEY_PREFIX, isDataKey } from './key-layout.js'
 type SingleKind =
   | 'node'
   | 'batch'
-  | 'founding'
+  | 'bootstrap'
   | 'map'
   | 'system-map'
   | 'sides'
@@ -44,7 +44,7 @@ export interface DataKey {
 const SINGLE_KINDS = new Map<number, SingleKind>([
   [KEY_PREFIX.node, 'node'],
   [KEY_PREFIX.batch, 'batch'],
-  [KEY_PREFIX.founding, 'founding'],
+  [KEY_PREFIX.founding, 'bootstrap'],
   [KEY_PREFIX.map, 'map'],
   [KEY_PREFIX.systemMap, 'system-map'],
   [KEY_PREFIX.sides, 'sides'],

@@ -23,7 +23,7 @@ import {
   readSettingEdit,
   writeSettingEdits
 } from '../../../protocols/cluster/index.js'
-import type { ClusterMap, FoundPromise, SettingEdit } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, BootstrapPromise, SettingEdit } from '../../../protocols/cluster/index.js'
 import { batchKey, foundingKey, clusterVersionKey, nodeKey, peerKey } from './key-layout.js'
 import {
   decodeWithChecksum,
@@ -86,7 +86,7 @@ export interface NodeRecord {
    * True from the node's admission to an existing cluster until the coordinator tells it that every partition has all
    * its replicas.
    */
-  readonly isNewcomer: boolean
+  readonly isJoining: boolean
 }
 
 export function encodeNodeRecord(record: NodeRecord): Buffer {
@@ -102,7 +102,7 @@ export function encodeNodeRecord(record: NodeRecord): Buffer {
     writer.uint(8, record.lineage.length)
     for (const mark of record.lineage.marks) writer.uint(9, mark)
     if (record.unrecognisedSince !== undefined) writer.uint(10, record.unrecognisedSince)
-    if (record.isNewcomer) writer.uint(11, 1)
+    if (record.isJoining) writer.uint(11, 1)
     writeSettingEdits(writer, 12, record.edits ?? [])
   })
 }
@@ -120,7 +120,7 @@ export function decodeNodeRecord(record: Uint8Array): NodeRecord {
     let length = 0
     const marks: number[] = []
     let unrecognisedSince: BatchNumber | undefined
-    let isNewcomer = false
+    let isJoining = false
     const edits: SettingEdit[] = []
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -155,7 +155,7 @@ export function decodeNodeRecord(record: Uint8Array): NodeRecord {
           unrecognisedSince = toBatchNumber(reader.uint())
           break
         case 11:
-          isNewcomer = reader.uint() === 1
+          isJoining = reader.uint() === 1
           break
         case 12:
           readSettingEdit(reader.message(), edits)
@@ -175,7 +175,7 @@ export function decodeNodeRecord(record: Uint8Array): NodeRecord {
       promiseMs,
       lineage: { length, marks },
       unrecognisedSince,
-      isNewcomer,
+      isJoining,
       ...(edits.length === 0 ? {} : { edits })
     }
   })
@@ -216,7 +216,7 @@ export interface FoundingRecord {
   /** How many proposals this node has made with `--expect`. */
   readonly round?: number
   /** The first map of cluster `accepted`, and the proposals of it that this node has promised, with `--expect`. */
-  readonly promised?: { readonly map: ClusterMap; readonly promises: readonly FoundPromise[] }
+  readonly promised?: { readonly map: ClusterMap; readonly promises: readonly BootstrapPromise[] }
 }
 
 export function encodeFoundingRecord(record: FoundingRecord): Buffer {
@@ -242,7 +242,7 @@ export function decodeFoundingRecord(record: Uint8Array): FoundingRecord {
     let round: number | undefined
     let map: ClusterMap | undefined
     let proposer: PeerId | undefined
-    const promises: FoundPromise[] = []
+    const promises: BootstrapPromise[] = []
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1:

@@ -165,7 +165,7 @@ export class Evaluation {
     const found = definition.foundBytes === 'ignored' ? touched.visible : withRevision(touched.visible)
     if (definition.foundBytes === 'returned') {
       if (this.#totals.returnedBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX)
-        return { kind: 'invalid', reason: 'answer_too_large' }
+        return { kind: 'invalid', reason: 'result_too_large' }
       this.#totals.returnedBytes += valueBytesOf(found)
     }
     return definition.evaluate(operation, found, touched)

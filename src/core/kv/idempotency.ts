@@ -93,9 +93,9 @@ export function repeatedResult(write: Repeatable, value: Uint8Array): StoreResul
   const newest = head.readDoubleBE(0)
   const sequence = sequenceOf(write)
   if (sequence > newest) return undefined
-  if (sequence < newest) return { kind: 'refused', reason: 'superseded' }
+  if (sequence < newest) return { kind: 'rejected', reason: 'superseded' }
   if (head.readUInt32BE(SEQUENCE_BYTES) !== fingerprintOf(write))
-    return { kind: 'refused', reason: 'idempotency_key_reused' }
+    return { kind: 'rejected', reason: 'idempotency_key_reused' }
   return decodeStoreResult(value.subarray(HEAD_BYTES))
 }
 
@@ -115,6 +115,6 @@ export function blockObstacle(
   if (timeMs > block.deadlineMs) return { kind: 'untimely', timeMs }
   if (block.deadlineMs > timeMs + BLOCK_DEADLINE_MS_MAX) return { kind: 'untimely', timeMs }
   if (slot === undefined && idempotencyBytes >= BLOCK_SLOT_SHARE * idempotencyBytesMax)
-    return { kind: 'refused', reason: 'idempotency_full' }
+    return { kind: 'rejected', reason: 'idempotency_full' }
   return undefined
 }

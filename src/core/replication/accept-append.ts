@@ -14,7 +14,7 @@ export type AppendOutcome =
    * The log has no entry matching `prevIndex` and `prevTerm`. `index` and `hintTerm` are the last position at which the
    * two logs might agree.
    */
-  | { readonly kind: 'refused'; readonly index: LogIndex; readonly hintTerm: Term }
+  | { readonly kind: 'rejected'; readonly index: LogIndex; readonly hintTerm: Term }
   /** The append is invalid: no correct leader would send it. */
   | { readonly kind: 'anomaly'; readonly reason: string }
   /**
@@ -36,7 +36,7 @@ export function acceptAppend(state: ReplicaState, message: AppendMessage): Appen
       if (prevIndex <= state.commitIndex)
         return { kind: 'contradiction', reason: `an append contradicts the committed entry ${prevIndex}` }
       const index = log.lastIndexWithTermAtMost(prevIndex, prevTerm)
-      return { kind: 'refused', index, hintTerm: log.termAt(index) ?? toTerm(0) }
+      return { kind: 'rejected', index, hintTerm: log.termAt(index) ?? toTerm(0) }
     }
   } else {
     // Compacted entries are committed, so every later leader's log has them too.

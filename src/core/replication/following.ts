@@ -207,7 +207,7 @@ export class Following {
     // older than the offer.
     if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
-    if (outcome.kind === 'refused') {
+    if (outcome.kind === 'rejected') {
       this.#refusal = outcome
       return
     }

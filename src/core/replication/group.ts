@@ -86,10 +86,10 @@ export class ReplicationGroup extends GroupView {
    */
   propose(kind: EntryKind, payload: Uint8Array, mayLag = false): Proposal {
     const role = this.#roles.current
-    if (role.role !== 'leader') return { kind: 'refused', reason: 'not_leader' }
-    if (role.handover.isUnderWay) return { kind: 'refused', reason: 'transferring' }
+    if (role.role !== 'leader') return { kind: 'rejected', reason: 'not_leader' }
+    if (role.handover.isUnderWay) return { kind: 'rejected', reason: 'transferring' }
     const index = role.propose(kind, payload, mayLag)
-    if (index === undefined) return { kind: 'refused', reason: 'overloaded' }
+    if (index === undefined) return { kind: 'rejected', reason: 'overloaded' }
     this.#hasEffects = true
     return { kind: 'accepted', term: this.#state.term, index }
   }
@@ -103,16 +103,16 @@ export class ReplicationGroup extends GroupView {
     this.#touch(nowMs)
     const role = this.#roles.current
     const { configurations, commitIndex } = this.#state
-    if (role.role !== 'leader') return { kind: 'refused', reason: 'not_leader' }
-    if (!role.isReady) return { kind: 'refused', reason: 'not_ready' }
-    if (configurations.current.index > commitIndex) return { kind: 'refused', reason: 'pending' }
+    if (role.role !== 'leader') return { kind: 'rejected', reason: 'not_leader' }
+    if (!role.isReady) return { kind: 'rejected', reason: 'not_ready' }
+    if (configurations.current.index > commitIndex) return { kind: 'rejected', reason: 'pending' }
     const next = nextConfiguration(configurations.current, change)
     if (next === undefined || findConfigurationProblem(next) !== undefined)
-      return { kind: 'refused', reason: 'invalid' }
+      return { kind: 'rejected', reason: 'invalid' }
     // Promote a learner only after it has stored the configuration that added it. Until it has, a delayed notice of an
     // earlier removal of the same member could still make the learner delete its replica (see `retiredIndex`).
     if (change.kind === 'promote' && !role.hasConfirmed(change.member, configurations.current.index))
-      return { kind: 'refused', reason: 'behind' }
+      return { kind: 'rejected', reason: 'behind' }
     return this.propose('configuration', encodeConfiguration(next))
   }
 

@@ -10,7 +10,7 @@ export type Proposal =
    * Nothing was appended. `transferring`: leadership is being transferred. `overloaded`: too many bytes are
    * uncommitted.
    */
-  | { readonly kind: 'refused'; readonly reason: 'not_leader' | 'transferring' | 'overloaded' }
+  | { readonly kind: 'rejected'; readonly reason: 'not_leader' | 'transferring' | 'overloaded' }
 
 /** The outcome of a configuration change. */
 export type ConfigurationProposal =
@@ -22,4 +22,4 @@ export type ConfigurationProposal =
    * configuration. `invalid`: the change does not apply to the member's current role, or the new configuration would be
    * invalid.
    */
-  | { readonly kind: 'refused'; readonly reason: 'pending' | 'not_ready' | 'behind' | 'invalid' }
+  | { readonly kind: 'rejected'; readonly reason: 'pending' | 'not_ready' | 'behind' | 'invalid' }

@@ -22,7 +22,7 @@ export interface CertificateReport {
   /** Set if the certificate is not valid now, or expires soon. */
   readonly warning: string | undefined
   /** Why the files that are on the disk now are not used. */
-  readonly reloadProblem: string | undefined
+  readonly reloadError: string | undefined
 }
 
 /** The text of each file by its path, or why it cannot be read. */
@@ -40,7 +40,7 @@ export class CredentialsWatcher {
   /** The last reading, and the last one that was checked, as `summaryOf` gives them. */
   #seen = ''
   #checked = ''
-  #reloadProblem: string | undefined
+  #reloadError: string | undefined
   #warned: { readonly text: string; readonly atMs: number } | undefined
   #timer: NodeJS.Timeout | undefined
 
@@ -71,7 +71,7 @@ export class CredentialsWatcher {
       fingerprint: certificate.fingerprint256,
       clientCertificates: paths.ca !== undefined,
       warning: this.#expiryWarning(),
-      reloadProblem: this.#reloadProblem
+      reloadError: this.#reloadError
     }
   }
 
@@ -96,10 +96,10 @@ export class CredentialsWatcher {
       if (text instanceof Error) throw text
       return text
     })
-    this.#reloadProblem = problems.length === 0 ? undefined : problems.map(({ message }) => message).join('. ')
-    if (this.#reloadProblem !== undefined)
+    this.#reloadError = problems.length === 0 ? undefined : problems.map(({ message }) => message).join('. ')
+    if (this.#reloadError !== undefined)
       this.#log.warn('the TLS files have changed, but not all of them can be used (docs/how-to/tls.md)', {
-        problem: this.#reloadProblem
+        error: this.#reloadError
       })
     if (JSON.stringify(credentials.texts) === JSON.stringify(this.#credentials.texts)) return
     this.#credentials = credentials

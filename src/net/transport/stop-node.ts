@@ -46,10 +46,10 @@ export async function awaitPeersRead(connections: readonly Connection[], timeout
  * response may already be waiting to be read.
  */
 export async function answersWithin(connection: Connection, timeoutMs: number): Promise<boolean> {
-  let outcome: 'answered' | 'failed' | undefined
+  let outcome: 'responded' | 'failed' | undefined
   const asked = roundTrip(connection, ANSWER_MS_MAX).then(
     () => {
-      outcome = connection.status === 'open' ? 'answered' : 'failed'
+      outcome = connection.status === 'open' ? 'responded' : 'failed'
     },
     () => {
       outcome = 'failed'
@@ -57,7 +57,7 @@ export async function answersWithin(connection: Connection, timeoutMs: number): 
   )
   for (let waitedMs = 0; waitedMs < timeoutMs && outcome === undefined; waitedMs += ANSWER_CHECK_INTERVAL_MS)
     await within(ANSWER_CHECK_INTERVAL_MS, asked)
-  return outcome === 'answered'
+  return outcome === 'responded'
 }
 
 /** A connection's bytes are read in order, so the response to a ping shows that all earlier bytes were read. */

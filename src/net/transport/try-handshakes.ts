@@ -6,8 +6,8 @@ import { transportLimits, type TransportOptions } from './options.js'
 import { derivePrologue } from './secret.js'
 import { stopLibp2p } from './stop-node.js'
 
-/** `unanswered`: no node is there, or it is frozen or has too many connections. */
-export type HandshakeOutcome = 'accepted' | 'wrong_secret' | 'unanswered'
+/** `unresponsive`: no node is there, or it is frozen or has too many connections. */
+export type HandshakeOutcome = 'accepted' | 'wrong_secret' | 'unresponsive'
 
 /**
  * Finds out for each address whether the node there has the secret or the fallback, within `dialTimeoutMs` for each of
@@ -47,5 +47,5 @@ async function tryHandshake(node: Node, multiaddr: string): Promise<HandshakeOut
     (await node
       .dial(address, { signal: AbortSignal.timeout(transportLimits.dialTimeoutMs) })
       .catch((thrown: unknown) => thrown))
-  return isWrongSecret(error) ? 'wrong_secret' : isWrongIdentity(error) ? 'accepted' : 'unanswered'
+  return isWrongSecret(error) ? 'wrong_secret' : isWrongIdentity(error) ? 'accepted' : 'unresponsive'
 }

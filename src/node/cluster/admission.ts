@@ -1,6 +1,6 @@
 import type { MemberId, NodeName, PeerId } from '../../base/index.js'
 import { applyMapCommand, memberByName, zonesOf } from '../../core/cluster-map/index.js'
-import type { ClusterMap, MapCommand, MapMember, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, MapMember, RejectionCode } from '../../../protocols/cluster/index.js'
 
 /** Whether a member is running, is absent but expected back (`awaited`), or is no longer expected (`gone`). */
 export type Presence =
@@ -28,7 +28,7 @@ export interface Joining extends Pick<MapMember, 'zone' | 'preferredZone'> {
  */
 export type Admission =
   | { readonly kind: 'propose'; readonly command: MapCommand }
-  | { readonly kind: 'refuse'; readonly code: RefusalCode; readonly reason: string }
+  | { readonly kind: 'reject'; readonly code: RejectionCode; readonly reason: string }
   /** The map lists the peer already. */
   | { readonly kind: 'nothing' }
 
@@ -47,7 +47,7 @@ export function admissionOf(
   const isHeld = holder?.peer !== undefined && holder.peer !== peer
   if (isHeld) {
     const held = `${name} is the name of peer ${holder.peer}`
-    const taken = (reason: string): Admission => ({ kind: 'refuse', code: 'name_taken', reason })
+    const taken = (reason: string): Admission => ({ kind: 'reject', code: 'name_taken', reason })
     const presence = presenceOf(holder.id)
     if (presence.kind === 'running')
       return taken(
@@ -71,6 +71,6 @@ export function admissionOf(
     ...(invite === undefined ? {} : { invite })
   }
   const { outcome } = applyMapCommand(map, command)
-  if (typeof outcome === 'object') return { kind: 'refuse', code: outcome.refused, reason: outcome.reason }
+  if (typeof outcome === 'object') return { kind: 'reject', code: outcome.refused, reason: outcome.reason }
   return outcome === 'changed' ? { kind: 'propose', command } : { kind: 'nothing' }
 }

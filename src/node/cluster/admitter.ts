@@ -60,6 +60,6 @@ export function admit(
     return
   }
   const admission = admissions.admissionOf(map, joining)
-  if (admission.kind === 'refuse') handshakes.refuse(peer, admission.code, admission.reason)
+  if (admission.kind === 'reject') handshakes.refuse(peer, admission.code, admission.reason)
   else if (admission.kind === 'propose') system.proposeMap(admission.command)
 }

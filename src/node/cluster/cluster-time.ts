@@ -130,18 +130,18 @@ export class ClusterTime implements TimeEstimate {
     return offsetMs === undefined ? undefined : offsetMs - this.#offsetMs
   }
 
-  /** The value of `askedMs` for a handshake or a ping that is sent now. */
-  question(nowMs: number): { readonly askedMs?: number } {
-    return nowMs < 0 ? {} : { askedMs: Math.floor(nowMs) }
+  /** The value of `requestedMs` for a handshake or a ping that is sent now. */
+  question(nowMs: number): { readonly requestedMs?: number } {
+    return nowMs < 0 ? {} : { requestedMs: Math.floor(nowMs) }
   }
 
   /** The value of `clock` for the response to a handshake or a ping. Absent if the peer has not requested it. */
-  answer(askedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
-    if (askedMs === undefined) return {}
+  answer(requestedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
+    if (requestedMs === undefined) return {}
     const estimateMs = this.timeMs(nowMs)
     return {
       clock: {
-        askedMs,
+        requestedMs,
         clockMs: clamp(nowMs + this.#ownOffsetMs),
         ...(this.#source === 'median' && estimateMs > 0 ? { estimateMs } : {})
       }
@@ -149,15 +149,15 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /** Records the clock reading in a response from a connected peer of this cluster. */
-  heard(peer: PeerId, { askedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
-    if (askedMs > nowMs || nowMs - askedMs > ROUND_TRIP_MS_MAX) return
+  heard(peer: PeerId, { requestedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
+    if (requestedMs > nowMs || nowMs - requestedMs > ROUND_TRIP_MS_MAX) return
     this.#readOwnClock()
     // The peer's clock was read at some moment of the round trip. An offset that fits is kept, so that the network's
     // jitter moves nothing.
     const offsetOf = (timeMs: number, expectedMs: number): number =>
-      expectedMs >= timeMs - nowMs && expectedMs <= timeMs + 1 - askedMs
+      expectedMs >= timeMs - nowMs && expectedMs <= timeMs + 1 - requestedMs
         ? expectedMs
-        : timeMs + 0.5 - (askedMs + nowMs) / 2
+        : timeMs + 0.5 - (requestedMs + nowMs) / 2
     this.#readings.set(peer, {
       offsetMs: offsetOf(clockMs, this.#readings.get(peer)?.offsetMs ?? this.#ownOffsetMs),
       atMs: nowMs

@@ -28,7 +28,7 @@ import type {
   ClusterMap,
   ClusterMessage,
   MapCommand,
-  RefusalCode,
+  RejectionCode,
   SettingEdit
 } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
@@ -68,7 +68,7 @@ const ANNOUNCED_MS = 5000
 export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
   'map-request',
   'admit-request',
-  'found-accept'
+  'bootstrap-accept'
 ] as const)
 
 /**
@@ -77,9 +77,9 @@ export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
  */
 const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
   'refuse',
-  'found-propose',
-  'found-accept',
-  'found-status',
+  'bootstrap-propose',
+  'bootstrap-accept',
+  'bootstrap-status',
   'map',
   'map-changes',
   'admit-request'
@@ -209,7 +209,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       ...this.notices.obstacles(this.connectedNames())
     ].filter((reason) => reason !== '')
     if (reasons.length > 0) return reasons.join('; ')
-    return this.#options.hasNoCopies === true
+    return this.#options.hasNoReplicas === true
       ? 'no member with replicas is connected'
       : 'waiting for the coordinator to admit this node'
   }
@@ -266,7 +266,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return {
       connected: this.#handshakes.linkCount,
       knownDisks: this.knownDisks.size,
-      askedForChanges: this.#exchange.askedCount,
+      mapRequests: this.#exchange.askedCount,
       clocks: this.#time.readingCount
     }
   }
@@ -349,8 +349,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.entry.verdict(peer, hello)
   }
 
-  welcomeFor({ askedMs }: Hello): ClusterMessage {
-    return { kind: 'welcome', ...this.#time.answer(askedMs, this.#node.turn.nowMs) }
+  welcomeFor({ requestedMs }: Hello): ClusterMessage {
+    return { kind: 'welcome', ...this.#time.answer(requestedMs, this.#node.turn.nowMs) }
   }
 
   introduceAgain(): void {
@@ -377,7 +377,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         { kind: 'refuse', code: 'identity_in_use', reason, clusterId: this.#clusterId }
       ])
     )
-    this.#node.outbox.cluster(peer, { kind: 'doubled', multiaddr: remote })
+    this.#node.outbox.cluster(peer, { kind: 'duplicate-identity', multiaddr: remote })
   }
 
   /**
@@ -430,7 +430,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * member is connected.
    */
   #believes(peer: PeerId, epoch?: Epoch): boolean {
-    if (this.#handshakes.helloOf(peer)?.hasNoCopies === true) return false
+    if (this.#handshakes.helloOf(peer)?.hasNoReplicas === true) return false
     if (this.#trust.believes(peer, this.#nowMs)) {
       if (epoch !== undefined && (epoch >= this.#announced.epoch || !this.isBehind))
         this.#announced = { epoch, atMs: this.#node.turn.nowMs }
@@ -448,13 +448,13 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * Whether this node joined an existing cluster, and is still waiting for the coordinator to report that no partition
    * lacks replicas.
    */
-  get isNewcomer(): boolean {
-    return this.#record.now.isNewcomer
+  get isJoining(): boolean {
+    return this.#record.now.isJoining
   }
 
   /** No partition lacks replicas any more, so this node has finished joining. */
   endNewcomerPhase(): void {
-    this.#record.update({ isNewcomer: false })
+    this.#record.update({ isJoining: false })
   }
 
   /**
@@ -493,7 +493,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
     const hello = this.#handshakes.helloOf(from)
     if (hello === undefined) return // messages before the handshake are ignored
-    if (hello.hasNoCopies === true && DECIDING_KINDS.has(message.kind)) return
+    if (hello.hasNoReplicas === true && DECIDING_KINDS.has(message.kind)) return
     const { name, clusterId } = hello
     const isAccepted = this.isAccepted(from)
     switch (message.kind) {
@@ -503,7 +503,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         this.#refused(from, hello, message.code, message.reason)
         this.#founder.step(
           {
-            kind: 'refusal',
+            kind: 'rejection',
             peer: from,
             name,
             code: message.code,
@@ -522,10 +522,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         if (isAccepted && this.memberOf(from) !== undefined)
           this.#handshakes.learnMark(message.peer, message.mark, nowMs)
         return
-      case 'doubled':
+      case 'duplicate-identity':
         if (this.#handshakes.mayJudge(from)) this.heardOfCopy(name, message.multiaddr)
         return
-      case 'found-propose':
+      case 'bootstrap-propose':
         this.#founder.step(
           {
             kind: 'proposal',
@@ -538,14 +538,14 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
           this.#nowMs
         )
         return
-      case 'found-accept':
+      case 'bootstrap-accept':
         this.#founder.limitClusterVersion(clusterVersionKnownBy(hello))
         this.#founder.step(
           { kind: 'acceptance', peer: from, name, clusterId: message.clusterId, zones: zonesOf(hello) },
           this.#nowMs
         )
         return
-      case 'found-status':
+      case 'bootstrap-status':
         this.#founder.statusArrived(from, hello, message, nowMs)
         return
       case 'map-request':
@@ -594,7 +594,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   peerIntroduced(from: PeerId, hello: Hello): void {
     // A member without replicas takes no part in bootstrapping, and its cluster may no longer exist.
-    if (hello.hasNoCopies === true && this.#clusterId === undefined) return
+    if (hello.hasNoReplicas === true && this.#clusterId === undefined) return
     this.#founder.introduced(from, hello, this.#nowMs)
     this.#founder.step(
       {
@@ -633,7 +633,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     if (this.#handshakes.isWelcome) this.#identity.welcomed(this.#nowMs)
   }
 
-  peerRefused(peer: PeerId, code: RefusalCode, reason: string, named?: NodeName): void {
+  peerRefused(peer: PeerId, code: RejectionCode, reason: string, named?: NodeName): void {
     this.notices.refusing(
       peer,
       named ?? this.#handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name),
@@ -643,7 +643,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     )
   }
 
-  #refused(from: PeerId, { name, epoch }: Hello, code: RefusalCode, reason: string): void {
+  #refused(from: PeerId, { name, epoch }: Hello, code: RejectionCode, reason: string): void {
     const isFatal =
       this.#handshakes.mayJudge(from) &&
       (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
@@ -723,7 +723,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const memberId = this.selfMember
     if (memberId !== undefined && before === undefined) {
       this.notices.clearObstacle()
-      this.#record.update({ isNewcomer: true })
+      this.#record.update({ isJoining: true })
     }
     if (memberId === undefined && before !== undefined) {
       this.#admission.hasLeft = true

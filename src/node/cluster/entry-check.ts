@@ -10,7 +10,7 @@ import {
   REVOKED_TEXT
 } from '../../core/cluster-map/index.js'
 import { certificateStatement, proofStatement } from '../../../protocols/cluster/index.js'
-import type { ClusterMap, InviteProof, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, InviteProof, RejectionCode } from '../../../protocols/cluster/index.js'
 import type { OwnInvite } from '../../ports/index.js'
 import type { EntryVerdict } from '../connections/handshakes.js'
 import type { Hello } from '../connections/link.js'
@@ -109,7 +109,7 @@ export class EntryCheck {
     if (map === undefined || this.isTrusted(peer)) return 'accept'
     if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
     const problem = this.#problemOf(map, peer, hello.invite)
-    if (problem === undefined && hello.hasNoCopies === true) this.#invited.add(peer)
+    if (problem === undefined && hello.hasNoReplicas === true) this.#invited.add(peer)
     if (problem === undefined) return 'accept'
     // A false signature ends the connection. Otherwise each repeated handshake would cost a verification.
     if (problem === FORGED) return notInvited(FORGED)
@@ -178,7 +178,7 @@ export class EntryCheck {
    * Whether a rejection shows that this node will never get in, so that its process should end.
    * @param epoch of the rejecting peer's map
    */
-  isFinal(from: PeerId, code: RefusalCode, epoch: number, reason?: string): boolean {
+  isFinal(from: PeerId, code: RejectionCode, epoch: number, reason?: string): boolean {
     const { cluster } = this.#node
     const isJudge =
       cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined

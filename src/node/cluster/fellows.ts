@@ -2,8 +2,8 @@ import { withPeer } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
 import { zonesOf } from '../../core/cluster-map/index.js'
 import type { Fellow, GatheringInput, OwnStatus } from '../../core/cluster-map/index.js'
-import { FOUND_NEIGHBOUR_COUNT_MAX } from '../../../protocols/cluster/index.js'
-import type { FoundNeighbour, FoundStatus } from '../../../protocols/cluster/index.js'
+import { BOOTSTRAP_NEIGHBOUR_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { BootstrapNeighbour, BootstrapStatus } from '../../../protocols/cluster/index.js'
 import { clusterVersionKnownBy, type Handshakes } from '../connections/handshakes.js'
 import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -25,10 +25,10 @@ export class Fellows {
   readonly #node: NodeContext
   readonly #handshakes: Handshakes
   /** When each connected bootstrap peer was last heard, and its last status, if one has arrived. */
-  readonly #heard = new Map<PeerId, { readonly atMs: number; readonly status: FoundStatus | undefined }>()
+  readonly #heard = new Map<PeerId, { readonly atMs: number; readonly status: BootstrapStatus | undefined }>()
   /** The nodes that bootstrap peers have reported: when each was first reported, and when it was last dialled. */
   #neighbours = new Map<PeerId, { readonly sinceMs: number; dialledMs: number }>()
-  #member: { readonly obstacle: string; readonly atMs: number } | undefined
+  #member: { readonly blocker: string; readonly atMs: number } | undefined
   #inputs: GatheringInput[] = []
 
   constructor(node: NodeContext, handshakes: Handshakes) {
@@ -48,7 +48,7 @@ export class Fellows {
     return isFellow
   }
 
-  heard(peer: PeerId, hello: Hello, status: FoundStatus, nowMs: number): void {
+  heard(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
     if (hello.expected === undefined || hello.clusterId !== undefined) return
     this.#heard.set(peer, { atMs: nowMs, status })
     const fellow: Fellow = {
@@ -66,12 +66,12 @@ export class Fellows {
   }
 
   /** Builds the status message, which adds the nodes that the receiver should connect to. */
-  message(status: OwnStatus): FoundStatus {
+  message(status: OwnStatus): BootstrapStatus {
     const neighbours = this.peers
       .sort()
-      .slice(0, FOUND_NEIGHBOUR_COUNT_MAX)
-      .map((peer): FoundNeighbour => ({ peer, multiaddrs: this.#handshakes.helloOf(peer)?.multiaddrs ?? [] }))
-    return { kind: 'found-status', ...status, neighbours }
+      .slice(0, BOOTSTRAP_NEIGHBOUR_COUNT_MAX)
+      .map((peer): BootstrapNeighbour => ({ peer, multiaddrs: this.#handshakes.helloOf(peer)?.multiaddrs ?? [] }))
+    return { kind: 'bootstrap-status', ...status, neighbours }
   }
 
   /**
@@ -84,10 +84,10 @@ export class Fellows {
       this.#node.effects.ask({ kind: 'hang-up', peer })
     }
     this.#dialNeighbours(nowMs)
-    const obstacle = this.#obstacle(nowMs)
+    const blocker = this.#obstacle(nowMs)
     const news = this.#inputs
     this.#inputs = []
-    return obstacle === '' ? [...news, { kind: 'obstacle', obstacle }] : [{ kind: 'obstacle', obstacle }, ...news]
+    return blocker === '' ? [...news, { kind: 'blocker', blocker }] : [{ kind: 'blocker', blocker }, ...news]
   }
 
   /**
@@ -95,13 +95,13 @@ export class Fellows {
    * outlived its cluster, and nobody could join through it.
    */
   noteMember(hello: Hello | undefined, atMs: number): void {
-    if (hello?.clusterId !== undefined && hello.hasNoCopies !== true)
-      this.#member = { obstacle: `${hello.name} belongs to cluster ${hello.clusterId} already`, atMs }
+    if (hello?.clusterId !== undefined && hello.hasNoReplicas !== true)
+      this.#member = { blocker: `${hello.name} belongs to cluster ${hello.clusterId} already`, atMs }
   }
 
   #obstacle(nowMs: number): string {
     for (const peer of this.#handshakes.peers) this.noteMember(this.#handshakes.helloOf(peer), nowMs)
-    if (this.#member !== undefined && nowMs - this.#member.atMs < MEMBER_REMEMBERED_MS) return this.#member.obstacle
+    if (this.#member !== undefined && nowMs - this.#member.atMs < MEMBER_REMEMBERED_MS) return this.#member.blocker
     const unsearched = this.#node.events.unsearched()
     if (unsearched !== undefined) return unsearched
     for (const [peer, { status }] of this.#heard)

@@ -2,7 +2,7 @@ import type { BatchNumber, PeerId } from '../../base/index.js'
 import { describeFounding, ownStatus, startFounding, stepFounding } from '../../core/cluster-map/index.js'
 import type { FoundingEffect, FoundingInput, FoundingSetup, FoundingState } from '../../core/cluster-map/index.js'
 import { encodeFoundingRecord, foundingKey } from '../../core/disk-format/index.js'
-import type { ClusterMap, FoundStatus, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, BootstrapStatus, RejectionCode } from '../../../protocols/cluster/index.js'
 import type { Handshakes } from '../connections/handshakes.js'
 import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -20,7 +20,7 @@ export interface FounderOwner {
    */
   belong(map: ClusterMap): void
   /** This node rejects a peer. */
-  peerRefused(peer: PeerId, code: RefusalCode, reason: string): void
+  peerRefused(peer: PeerId, code: RejectionCode, reason: string): void
 }
 
 /**
@@ -113,7 +113,7 @@ export class Founder {
     if (this.#isGathering && this.#fellows.introduced(peer, hello, nowMs)) this.#announce([peer])
   }
 
-  statusArrived(peer: PeerId, hello: Hello, status: FoundStatus, nowMs: number): void {
+  statusArrived(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
     if (this.#isGathering) this.#fellows.heard(peer, hello, status, nowMs)
   }
 
@@ -156,9 +156,9 @@ export class Founder {
           commit.put(foundingKey(), encodeFoundingRecord(effect.record))
           this.#promiseBatch = commit.gathering
           break
-        case 'found':
+        case 'bootstrap':
         case 'adopt':
-          if (effect.kind === 'found') {
+          if (effect.kind === 'bootstrap') {
             const { clusterId, members } = effect.map
             commit.afterUrgentFlush(() => {
               log.info('this node has bootstrapped a cluster', {

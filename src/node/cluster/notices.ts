@@ -1,6 +1,6 @@
 import { isPeerId } from '../../base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from '../../base/index.js'
-import type { MapMember, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { MapMember, RejectionCode } from '../../../protocols/cluster/index.js'
 import { LAN, WRONG_SECRET } from '../../ports/index.js'
 import type { AddressSource, NamedPeer, NodeOrigin } from '../../ports/index.js'
 
@@ -105,7 +105,7 @@ export class Notices {
     if (this.#answers.get(source) === answer) return
     this.#answers.set(source, answer)
     if (isError) this.#log.warn('cannot look for other nodes', { source, reason: answer })
-    else this.#once(answer, () => this.#log.info('looked for other nodes', { source, answer }))
+    else this.#once(answer, () => this.#log.info('looked for other nodes', { source, result: answer }))
   }
 
   /** Whether this node is no member, and was told that it needs an invite. */
@@ -159,7 +159,7 @@ export class Notices {
   }
 
   /** This node rejects a peer. The peer logs the reason as well, so either log explains why the two do not connect. */
-  refusing(peer: PeerId, name: NodeName | undefined, code: RefusalCode, reason: string, hasNoCluster: boolean): void {
+  refusing(peer: PeerId, name: NodeName | undefined, code: RejectionCode, reason: string, hasNoCluster: boolean): void {
     if (hasNoCluster) this.#obstacle = `${name ?? peer} was rejected: ${reason}`
     this.#once(`refuse ${peer} ${code} ${reason}`, () => {
       const count = code === 'not_invited' || code === 'version' ? ++this.#strangerCount : 0
@@ -176,7 +176,7 @@ export class Notices {
   }
 
   /** A peer rejects this node. */
-  refused(by: PeerId, name: NodeName, code: RefusalCode, reason: string, isMember: boolean): void {
+  refused(by: PeerId, name: NodeName, code: RejectionCode, reason: string, isMember: boolean): void {
     if (code === 'not_invited' && !isMember) this.#ownInviteProblem = `${name} rejected this node: ${reason}`
     else if (code === 'name_taken') {
       this.#obstacle = `this node is no member and holds no data, because its name is bound to another peer id: ${reason}`
@@ -191,7 +191,7 @@ export class Notices {
     this.#once(`doubled ${peer} ${copy}`, () => {
       this.#log.warn(
         "a second process has the identity of a member that is alive: it runs on a copy of that member's data directory, and is rejected; stop the copy, or keep it from reaching this cluster",
-        { name, peer, copy }
+        { name, peer, duplicate: copy }
       )
     })
   }
@@ -201,7 +201,7 @@ export class Notices {
     this.#once(`copy ${copy}`, () => {
       this.#log.warn(
         "a second process has the identity of this node: it runs on a copy of this node's data directory, and members that know the original reject it; stop the copy, or keep it from reaching this cluster",
-        { copy, by }
+        { duplicate: copy, by }
       )
     })
   }

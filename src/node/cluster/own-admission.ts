@@ -23,13 +23,13 @@ const VOTERLESS_MS = 3000
 export class OwnAdmission {
   readonly #cluster: ClusterView
   readonly #outbox: Outbox
-  readonly #options: Pick<NodeOptions, 'name' | 'hasNoCopies'>
+  readonly #options: Pick<NodeOptions, 'name' | 'hasNoReplicas'>
   /** Whether this node has left its cluster, and is not to be admitted again. */
   hasLeft = false
   #askAtMs = Infinity
   #voterSeenMs = 0
 
-  constructor(cluster: ClusterView, outbox: Outbox, options: Pick<NodeOptions, 'name' | 'hasNoCopies'>) {
+  constructor(cluster: ClusterView, outbox: Outbox, options: Pick<NodeOptions, 'name' | 'hasNoReplicas'>) {
     this.#cluster = cluster
     this.#outbox = outbox
     this.#options = options
@@ -37,7 +37,7 @@ export class OwnAdmission {
 
   /** Whether this node knows a map that does not list it, and has not left. No map lists a member without replicas. */
   get isNeeded(): boolean {
-    if (this.#options.hasNoCopies === true) return false
+    if (this.#options.hasNoReplicas === true) return false
     return this.#cluster.map !== undefined && this.#cluster.selfMember === undefined && !this.hasLeft
   }
 

@@ -10,7 +10,7 @@ import type {
   PeerId
 } from '../../base/index.js'
 import type { KnownPeerRecord } from '../../core/disk-format/index.js'
-import type { ClusterMessage, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMessage, RejectionCode } from '../../../protocols/cluster/index.js'
 import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
 import type { Hello, KnownBefore, Link, MemberWithoutCopies } from './link.js'
 import type { Outbox } from './outbox.js'
@@ -53,7 +53,7 @@ const WITHOUT_COPIES_MAX = 512
 export const clusterVersionKnownBy = ({ knownClusterVersion = 1 }: Hello): number => knownClusterVersion
 
 /** Whether a peer may talk to this node. `wait`: not yet, but this node's map may be too old to tell. */
-export type EntryVerdict = 'accept' | 'wait' | { readonly code: RefusalCode; readonly reason: string }
+export type EntryVerdict = 'accept' | 'wait' | { readonly code: RejectionCode; readonly reason: string }
 
 /** A node's description of itself in its handshake. */
 export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> {
@@ -65,7 +65,7 @@ export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> 
   /** The highest cluster version that the node knows; absent if that is 1. */
   readonly knownClusterVersion?: number
   /** If set, requests the peer's clock reading (`ClusterTime`). */
-  readonly askedMs?: number
+  readonly requestedMs?: number
   /** Present while the node waits to bootstrap a cluster of this many nodes. */
   readonly expected?: number
   readonly clusterName: string
@@ -112,7 +112,7 @@ export interface HandshakesOwner {
    */
   memberMarked(peer: PeerId): void
   /** This node rejects a peer. `name` is given if `Handshakes` does not keep the peer's handshake. */
-  peerRefused(peer: PeerId, code: RefusalCode, reason: string, name?: NodeName): void
+  peerRefused(peer: PeerId, code: RejectionCode, reason: string, name?: NodeName): void
 }
 
 /** The parts of the node that `Handshakes` works with. */
@@ -134,7 +134,7 @@ export interface HandshakesParts {
  */
 export class Handshakes {
   readonly #parts: HandshakesParts
-  readonly #options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoCopies'>
+  readonly #options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoReplicas'>
   readonly #links = new Map<PeerId, Link>()
   /** The number of the newest durable storage batch that each peer ever announced. */
   readonly #heard = new Map<PeerId, BatchNumber>()
@@ -157,7 +157,7 @@ export class Handshakes {
   /** @param known the records about other nodes that earlier processes of this node have stored */
   constructor(
     parts: HandshakesParts,
-    options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoCopies'>,
+    options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoReplicas'>,
     known: ReadonlyMap<PeerId, Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>>
   ) {
     this.#parts = parts
@@ -197,14 +197,14 @@ export class Handshakes {
   /** Connected peers of this cluster, except members without replicas. */
   accepted(): PeerId[] {
     return [...this.#links].flatMap(([peer, { accepted, hello }]) =>
-      accepted && hello?.hasNoCopies !== true ? [peer] : []
+      accepted && hello?.hasNoReplicas !== true ? [peer] : []
     )
   }
 
   /** The connected members without replicas. */
   withoutCopies(): MemberWithoutCopies[] {
     return [...this.#links].flatMap(([peer, { accepted, hello, sinceMs }]) =>
-      accepted && hello?.hasNoCopies === true ? [{ peer, hello, sinceMs }] : []
+      accepted && hello?.hasNoReplicas === true ? [{ peer, hello, sinceMs }] : []
     )
   }
 
@@ -218,7 +218,7 @@ export class Handshakes {
   /** Names of the connected peers that have sent a handshake, of any cluster. Members without replicas own no name. */
   names(): NodeName[] {
     return [...this.#links.values()].flatMap(({ hello }) =>
-      hello === undefined || hello.hasNoCopies === true ? [] : hello.name
+      hello === undefined || hello.hasNoReplicas === true ? [] : hello.name
     )
   }
 
@@ -376,7 +376,7 @@ export class Handshakes {
       this.#parts.effects.ask({
         kind: 'trust',
         peer,
-        isMember: this.#parts.cluster.isMember(peer) || hello.hasNoCopies === true
+        isMember: this.#parts.cluster.isMember(peer) || hello.hasNoReplicas === true
       })
       this.#remember(peer, hello, nowMs - sinceMs >= UNCONTRADICTED_MS)
     }
@@ -400,7 +400,7 @@ export class Handshakes {
       return
     }
     if (!this.#mayEnter(from, link, hello, nowMs)) return
-    if (hello.hasNoCopies === true && !link.accepted && this.withoutCopies().length >= WITHOUT_COPIES_MAX) {
+    if (hello.hasNoReplicas === true && !link.accepted && this.withoutCopies().length >= WITHOUT_COPIES_MAX) {
       this.refuse(
         from,
         'cluster_full',
@@ -604,7 +604,7 @@ export class Handshakes {
     link.accepted = accepted
     if (!accepted) return
     const isMember = this.#parts.cluster.isMember(peer)
-    this.#parts.effects.ask({ kind: 'trust', peer, isMember: isMember || hello.hasNoCopies === true })
+    this.#parts.effects.ask({ kind: 'trust', peer, isMember: isMember || hello.hasNoReplicas === true })
     this.#remember(peer, hello)
     // The `welcome` is also sent after a repeated handshake, since the first one may be lost.
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
@@ -630,7 +630,7 @@ export class Handshakes {
       kind: 'hello',
       ...(invite === undefined ? {} : { invite: invite.proof }),
       ...(memberCount === undefined || cluster.isMember(peer) ? {} : { memberCount }),
-      ...(this.#options.hasNoCopies === true ? { hasNoCopies: true } : {}),
+      ...(this.#options.hasNoReplicas === true ? { hasNoReplicas: true } : {}),
       ...this.#parts.cluster.introduction,
       name: this.#options.name,
       multiaddrs: addressesToTell(transport.multiaddrs()),
@@ -643,7 +643,7 @@ export class Handshakes {
    * @param mark the newest mark of the rejected disk. A process whose disk has a different newest mark ignores the
    * rejection. Without `mark`, the rejection applies to every process.
    */
-  refuse(peer: PeerId, code: RefusalCode, reason: string, mark?: number): void {
+  refuse(peer: PeerId, code: RejectionCode, reason: string, mark?: number): void {
     this.#parts.cluster.peerRefused(peer, code, reason)
     this.#parts.outbox.cluster(peer, {
       kind: 'refuse',
@@ -687,7 +687,7 @@ export class Handshakes {
     return reason
   }
 
-  #refuseDisk(peer: PeerId, { lineage }: Hello, code: RefusalCode, reason: string): void {
+  #refuseDisk(peer: PeerId, { lineage }: Hello, code: RejectionCode, reason: string): void {
     this.refuse(peer, code, reason, lineage === undefined ? undefined : newestMark(lineage)?.mark)
     this.#announceMark(peer)
   }

@@ -58,15 +58,15 @@ function revocation(
   const isId = member === undefined && isPeerId(node) && node.startsWith(NODE_ID_START)
   if (!isId && member?.peer === undefined && unrevoked.length > 1)
     return {
-      code: 'change_refused',
+      code: 'change_rejected',
       reason: `several nodes have had the name ${node}; revoke one by its peer id: ${unrevoked.slice(0, NAMED_MAX).join(', ')}`
     }
   const peer = isId ? toPeerId(node) : (member?.peer ?? unrevoked[0] ?? named[0])
   if (peer === self)
-    return { code: 'change_refused', reason: 'a node cannot revoke itself: send the request to another member' }
+    return { code: 'change_rejected', reason: 'a node cannot revoke itself: send the request to another member' }
   if (peer !== undefined) return { kind: 'revoke-node', peer, force }
   return {
-    code: 'change_refused',
+    code: 'change_rejected',
     reason: `no known node has the name ${node}. A forgotten node can be revoked by its peer id, which the logs have. It is also kept out once the cluster admits only invited nodes: run "gokeydb invite", then "gokeydb invite cancel"`
   }
 }

@@ -43,7 +43,7 @@ const ASKABLE: ReadonlyArray<MapCommand['kind']> = [
   'revoke-node'
 ]
 
-export type Refused = Extract<ChangeOutcome, { readonly kind: 'refused' }>
+export type Refused = Extract<ChangeOutcome, { readonly kind: 'rejected' }>
 
 /** The outcome of a change that a client requested. */
 export type ChangeAnswer =
@@ -55,7 +55,7 @@ export type ChangeAnswer =
     }
   | {
       /** The client's credential was invalidated while the request was pending. */
-      readonly kind: 'lapsed'
+      readonly kind: 'invalidated'
       readonly detail: KvErrorDetail
     }
 
@@ -167,7 +167,7 @@ export class Changes {
   ): void {
     if (this.#asked.count >= WAITING_MAX)
       return answer({
-        kind: 'refused',
+        kind: 'rejected',
         code: 'outdated',
         reason: `${WAITING_MAX} changes of the cluster are waiting already`
       })
@@ -236,11 +236,11 @@ export class Changes {
     const detail = requester?.lapse?.()
     if (detail === undefined) return undefined
     const { map } = this.#node.cluster
-    if (!isSent || map === undefined) return { kind: 'lapsed', detail }
+    if (!isSent || map === undefined) return { kind: 'invalidated', detail }
     const isRevocation = command.kind === 'revoke-token' || command.kind === 'revoke-node'
     if (isRevocation && applyMapCommand(map, command).outcome === 'unchanged') return { kind: 'done' }
     return {
-      kind: 'lapsed',
+      kind: 'invalidated',
       detail: {
         code: 'change_unknown',
         reason: "the client's permissions were invalidated while the change was in progress"
@@ -277,7 +277,7 @@ export class Changes {
     if (map === undefined) {
       const problem = command.kind === 'recover' ? this.#review.recoverMap(command, nowMs) : undefined
       return peer === undefined && problem !== undefined
-        ? { kind: 'refused', code: 'placement_impossible', reason: problem }
+        ? { kind: 'rejected', code: 'placement_impossible', reason: problem }
         : { kind: 'not-coordinator' }
     }
     if (this.#proposed.some((each) => each.peer === peer && each.id === id)) return undefined
@@ -285,18 +285,18 @@ export class Changes {
       command.kind === 'admit' && (peer === undefined || memberByPeer(map, peer) !== undefined)
     const isOwnZone = command.kind === 'zone' && command.peer === (peer ?? this.#node.options.peer)
     if (!isAdmissionByMember && !isOwnZone && !ASKABLE.includes(command.kind))
-      return { kind: 'refused', code: 'outdated', reason: `clients may not request "${command.kind}"` }
+      return { kind: 'rejected', code: 'outdated', reason: `clients may not request "${command.kind}"` }
     // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
     // that the requested change is already made, or is impossible.
     if (command.kind === 'recover' ? this.#node.replicas.isMapChanging : this.#node.replicas.isMapOutdated)
       return undefined
     if (this.#review.isOpen(map, command, nowMs)) return undefined
     const complete = this.#review.complete(map, command, nowMs)
-    if (complete.kind === 'refused') return complete
+    if (complete.kind === 'rejected') return complete
     const { outcome } = applyMapCommand(map, complete)
-    if (typeof outcome === 'object') return { kind: 'refused', code: outcome.refused, reason: outcome.reason }
+    if (typeof outcome === 'object') return { kind: 'rejected', code: outcome.refused, reason: outcome.reason }
     const objection = outcome === 'changed' ? this.#review.objection(map, complete) : undefined
-    if (objection !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: objection }
+    if (objection !== undefined) return { kind: 'rejected', code: 'placement_impossible', reason: objection }
     // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
     // may earlier have requested another number by editing a node's configuration file. If that edit has not taken
     // effect yet, the recorded command overrules it.
@@ -341,7 +341,7 @@ export class Changes {
         proposed.peer,
         proposed.id,
         typeof outcome === 'object'
-          ? { kind: 'refused', code: outcome.refused, reason: outcome.reason }
+          ? { kind: 'rejected', code: outcome.refused, reason: outcome.reason }
           : { kind: 'done' }
       )
       return false

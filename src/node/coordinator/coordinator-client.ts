@@ -23,7 +23,7 @@ const ADMISSIONS_MAX = 32
 
 /** Otherwise a revoked administrator could undo its revocation, at a node that was isolated when that was made. */
 const NOT_BY_TOKEN: KvErrorDetail = {
-  code: 'change_refused',
+  code: 'change_rejected',
   reason:
     "without those members no node can tell whether a token was revoked; run the command on a member's machine, without a token or with --data DIR"
 }
@@ -159,7 +159,7 @@ export class CoordinatorClient {
     const { cluster, outbox } = this.#node
     if (this.#changes.count >= ADMISSIONS_MAX) return
     this.#changes.ask({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (answer) => {
-      if (answer.kind === 'refused')
+      if (answer.kind === 'rejected')
         outbox.cluster(joining.peer, {
           kind: 'refuse',
           code: answer.code,
@@ -204,14 +204,14 @@ export class CoordinatorClient {
     switch (answer.kind) {
       case 'done':
         return undefined
-      case 'lapsed':
+      case 'invalidated':
         return answer.detail
       case 'timeout':
-        return { code: answer.unchanged ? 'change_refused' : 'change_unknown', reason: this.#noAnswerReason(member) }
-      case 'refused':
+        return { code: answer.unchanged ? 'change_rejected' : 'change_unknown', reason: this.#noAnswerReason(member) }
+      case 'rejected':
         return answer.code === 'unknown_member'
           ? { code: 'member_unknown', name: member?.name ?? '' }
-          : { code: 'change_refused', reason: answer.reason }
+          : { code: 'change_rejected', reason: answer.reason }
     }
   }
 

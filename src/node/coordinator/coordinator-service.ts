@@ -83,8 +83,8 @@ export class CoordinatorService implements ChangeReview {
     switch (command.kind) {
       case 'admit': {
         const admission = this.admissionOf(map, command, nowMs)
-        return admission.kind === 'refuse'
-          ? { ...admission, kind: 'refused' }
+        return admission.kind === 'reject'
+          ? { ...admission, kind: 'rejected' }
           : admission.kind === 'propose'
             ? admission.command
             : command
@@ -97,7 +97,7 @@ export class CoordinatorService implements ChangeReview {
         const isOther = map.tokens?.some(({ name, hash }) => name === command.name && hash !== command.hash) === true
         return isOther
           ? {
-              kind: 'refused',
+              kind: 'rejected',
               code: 'outdated',
               reason: `the token ${command.name} is newer than the map of the node that received the request; try again`
             }
@@ -114,7 +114,7 @@ export class CoordinatorService implements ChangeReview {
             )
         return problem === undefined || command.force
           ? { ...command, force: problem !== undefined }
-          : { kind: 'refused', code: 'placement_impossible', reason: problem }
+          : { kind: 'rejected', code: 'placement_impossible', reason: problem }
       }
       case 'leave':
         if (health.isPresent(command.member)) return command
@@ -122,7 +122,7 @@ export class CoordinatorService implements ChangeReview {
         // a member lost: it may have the newest replicas, and a disk that hangs may work again later.
         if (command.generation !== undefined)
           return {
-            kind: 'refused',
+            kind: 'rejected',
             code: 'placement_impossible',
             reason: 'its disk hangs, or it cannot be reached, so its replicas cannot be moved'
           }

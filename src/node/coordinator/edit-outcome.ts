@@ -24,7 +24,7 @@ export interface EditOutcome {
  * response of the coordinator, the node that decides on such changes.
  */
 export function editOutcome(
-  { requests, refusal }: SettingsAnswer,
+  { requests, rejection }: SettingsAnswer,
   setting: SettingName,
   value: string,
   self: NodeName
@@ -34,7 +34,7 @@ export function editOutcome(
   const newest = newestRequest(requests, setting)
   const kept = followed === undefined ? 'its setting' : describeRequest(followed)
   if (edit !== undefined && edit === newest && edit.state === 'waiting') {
-    return { outcome: 'waiting', detail: `${refusal}; until then the cluster keeps ${kept}`, isWarning: true }
+    return { outcome: 'waiting', detail: `${rejection}; until then the cluster keeps ${kept}`, isWarning: true }
   }
   if (edit !== undefined && edit === followed && edit.node === self) return acceptedOutcome(requests, edit)
   if (followed?.value === value)

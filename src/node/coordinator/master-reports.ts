@@ -4,7 +4,7 @@ import { hasSameRoles, isMergedAway, rolesOf } from '../../core/cluster-map/inde
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 
 /**
- * Copying a key takes work even if its value is tiny. Against the limits on moving replicas, that work counts as this
+ * ReplicaTransfer a key takes work even if its value is tiny. Against the limits on moving replicas, that work counts as this
  * many bytes per key.
  */
 const BYTES_PER_KEY = 1024

@@ -36,14 +36,14 @@ export class Newcomer {
   }
 
   get nextDeadlineMs(): number {
-    return this.#cluster.isNewcomer && !this.#isAsking ? this.#askAtMs : Infinity
+    return this.#cluster.isJoining && !this.#isAsking ? this.#askAtMs : Infinity
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#askAtMs || this.#isAsking || !this.#cluster.isNewcomer) return
+    if (nowMs < this.#askAtMs || this.#isAsking || !this.#cluster.isJoining) return
     this.#askAtMs = nowMs + ASK_EVERY_MS
     this.#isAsking = true
-    this.#questions.ask({ partitionCount: undefined, isNewcomer: true }, ANSWER_MS, nowMs, (found) => {
+    this.#questions.ask({ partitionCount: undefined, isJoining: true }, ANSWER_MS, nowMs, (found) => {
       this.#isAsking = false
       if (found === undefined) return
       this.#missing = found.underReplicatedCount ?? 0

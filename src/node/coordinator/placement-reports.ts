@@ -1,5 +1,5 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
-import type { ClusterMap, CopyFaults, GroupPlacement } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, ReplicaFaults, GroupPlacement } from '../../../protocols/cluster/index.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { Coordinator } from './coordinator.js'
@@ -60,7 +60,7 @@ export class PlacementReports {
   }
 
   /** Tells the listeners which of this node's own replicas are not intact. */
-  sendFaults(faults: CopyFaults): void {
+  sendFaults(faults: ReplicaFaults): void {
     const { map } = this.#cluster
     const peers = (map === undefined ? [] : listenersOf(map)).flatMap((member) => this.#cluster.peerOf(member) ?? [])
     this.#relay.send(peers, { kind: 'placement-report', placements: [], faults })

@@ -91,10 +91,10 @@ export class Rebalancer {
       from: 'trusted',
       cost: 'own',
       isReadOnly: true,
-      answer: ({ partitionCount, isNewcomer }, from, reply, nowMs) => {
+      answer: ({ partitionCount, isJoining }, from, reply, nowMs) => {
         const found = this.service.planAnswer(partitionCount, nowMs)
         if (found === undefined) return
-        if (isNewcomer !== true) return reply(found)
+        if (isJoining !== true) return reply(found)
         const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
         if (member !== undefined)
           newcomers.handle(
@@ -158,8 +158,8 @@ export class Rebalancer {
   get underWay(): Readonly<Record<string, number>> {
     return {
       clusterChanges: this.#changes.count,
-      planQuestions: this.#plans.count,
-      settingsQuestions: this.settings.count
+      planRequests: this.#plans.count,
+      settingsRequests: this.settings.count
     }
   }
 

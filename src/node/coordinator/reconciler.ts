@@ -534,7 +534,7 @@ export class Reconciler {
       zoneOf: zonesIn(map)
     })
     if (step === undefined) return
-    if (step.kind === 'hand-over') {
+    if (step.kind === 'transfer-leadership') {
       if (!replica.group.isHandingOver && replica.transfer(step.to, nowMs))
         this.#node.log.info('handing a mastership over to a member of the desired placement', {
           partition: replica.partition,
@@ -543,7 +543,7 @@ export class Reconciler {
       return
     }
     const proposal = replica.changeConfiguration(step, nowMs)
-    const reason = proposal.kind === 'refused' ? proposal.reason : undefined
+    const reason = proposal.kind === 'rejected' ? proposal.reason : undefined
     if (reason === undefined)
       this.#node.log.info('a replica set changes', {
         partition: replica.partition,

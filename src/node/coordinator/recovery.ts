@@ -1,7 +1,7 @@
 import { SYSTEM_PARTITION, toEpoch, toTerm } from '../../base/index.js'
 import type { Epoch, MemberId, Prng } from '../../base/index.js'
 import { memberById, remainingMembers } from '../../core/cluster-map/index.js'
-import type { ClusterMap, GroupCopy, MapCommand } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, GroupReplica, MapCommand } from '../../../protocols/cluster/index.js'
 import type { GroupView } from '../../core/replication/index.js'
 import type { Calls } from '../calls/calls.js'
 import type { MessageRelay } from '../calls/message-relay.js'
@@ -36,7 +36,7 @@ type Recover = Extract<MapCommand, { readonly kind: 'recover' }>
 interface Answer {
   readonly heardMs: number
   readonly epoch: Epoch
-  readonly copies: readonly GroupCopy[]
+  readonly replicas: readonly GroupReplica[]
 }
 
 /**
@@ -69,9 +69,9 @@ export class Recovery {
     this.#node = node
     this.#relay = calls.relay
     this.#id = random.uint32()
-    calls.answer('copies', { from: 'members', cost: 'shared' }, (_request, _from, reply) => reply(this.#own))
-    calls.onReply('copies', ({ id, epoch, copies }, member, nowMs) => {
-      if (id === this.#id && epoch >= this.#sinceEpoch) this.#answers.set(member, { heardMs: nowMs, epoch, copies })
+    calls.answer('replicas', { from: 'members', cost: 'shared' }, (_request, _from, reply) => reply(this.#own))
+    calls.onReply('replicas', ({ id, epoch, replicas }, member, nowMs) => {
+      if (id === this.#id && epoch >= this.#sinceEpoch) this.#answers.set(member, { heardMs: nowMs, epoch, replicas })
     })
   }
 
@@ -80,7 +80,7 @@ export class Recovery {
     // that can decode the entry.
     const counted = this.#node.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
     const copies = counted.map(
-      ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
+      ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupReplica => ({
         partition,
         term: group.term,
         lastTerm: group.termAt(group.lastIndex) ?? toTerm(0),
@@ -100,7 +100,7 @@ export class Recovery {
     )
     return {
       epoch: this.#node.cluster.map?.epoch ?? toEpoch(0),
-      copies: [...copies, ...this.#node.replicas.all.flatMap(salvageable)]
+      replicas: [...copies, ...this.#node.replicas.all.flatMap(salvageable)]
     }
   }
 
@@ -155,7 +155,7 @@ export class Recovery {
     )
     if (silent.length > 0 && nowMs >= this.#askAtMs) {
       this.#askAtMs = nowMs + ASK_EVERY_MS
-      this.#relay.send(silent, { kind: 'copies-request', id: this.#id })
+      this.#relay.send(silent, { kind: 'replicas-request', id: this.#id })
     }
     return silent.length === 0
   }
@@ -193,7 +193,7 @@ export class Recovery {
         groups.some(({ partition }) => partition === id) &&
         this.#answers
           .get(recovery.member)
-          ?.copies.some((each) => each.partition === id && each.term < recovery.term) === true
+          ?.replicas.some((each) => each.partition === id && each.term < recovery.term) === true
     )
     return { kind: 'recover', lost, groups: lost.length === 0 && isUnderWay ? [] : groups }
   }
@@ -236,7 +236,9 @@ export class Recovery {
    */
   #remaining(lost: readonly MemberId[]): RemainingCopies {
     return new RemainingCopies(
-      [...this.#answers].flatMap(([member, { copies }]) => (lost.includes(member) ? [] : [[member, copies] as const]))
+      [...this.#answers].flatMap(([member, { replicas }]) =>
+        lost.includes(member) ? [] : [[member, replicas] as const]
+      )
     )
   }
 }
@@ -245,7 +247,7 @@ export class Recovery {
  * The replica of a replica whose log or vote is damaged, if it has a state. Only the entries before the first gap
  * count.
  */
-function salvageable({ partition, damagedBoot, group, machine: { slice, keyCount } }: Replica): GroupCopy[] {
+function salvageable({ partition, damagedBoot, group, machine: { slice, keyCount } }: Replica): GroupReplica[] {
   if (damagedBoot?.salvage === undefined) return []
   const { boot, whole } = damagedBoot.salvage
   return [

@@ -2,13 +2,13 @@ import type { BucketRange, MemberId, PartitionId, Term } from '../../base/index.
 import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
 import { nextPartitionId } from '../../core/cluster-map/index.js'
 import { recoveryTerm } from '../../core/replication/index.js'
-import type { ClusterMap, GroupCopy, MapCommand, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, GroupReplica, MapCommand, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
 import { dividedRange } from './divided-range.js'
 
 type RecoveredGroup = Extract<MapCommand, { readonly kind: 'recover' }>['groups'][number]
 
 /** A replica of a partition, and the member that has it. */
-interface Found extends GroupCopy {
+interface Found extends GroupReplica {
   readonly member: MemberId
 }
 
@@ -21,7 +21,7 @@ export class RemainingCopies {
   readonly #newest = new Map<PartitionId, Found>()
 
   /** @param reported the replicas that each remaining member has */
-  constructor(reported: Iterable<readonly [MemberId, readonly GroupCopy[]]>) {
+  constructor(reported: Iterable<readonly [MemberId, readonly GroupReplica[]]>) {
     for (const [member, copies] of reported) {
       for (const copy of copies)
         this.#byPartition.set(copy.partition, [...(this.#byPartition.get(copy.partition) ?? []), { ...copy, member }])
@@ -137,7 +137,7 @@ export class RemainingCopies {
    * reach each other. It is then safe to continue from the newest of their logs: that log has all committed entries,
    * and the other voters are too few to commit more.
    */
-  #isDeadlocked({ partition, voters }: GroupCopy): boolean {
+  #isDeadlocked({ partition, voters }: GroupReplica): boolean {
     const remaining = this.#votersOf(partition, voters)
     return 2 * (remaining.length - 1) <= voters.length && !remaining.some(({ isMaster }) => isMaster)
   }
@@ -151,7 +151,7 @@ export class RemainingCopies {
    * (`SplitAndMerge.keepSplitOff`). Such a voter still votes for a candidate whose log is at least as new as the
    * voter's.
    */
-  #hasQuorum({ partition, voters }: GroupCopy): boolean {
+  #hasQuorum({ partition, voters }: GroupReplica): boolean {
     const remaining = this.#votersOf(partition, voters)
     const isQuorum = (copies: readonly Found[]): boolean => 2 * copies.length > voters.length
     if (remaining.some(({ isMaster }) => isMaster)) return isQuorum(remaining)
@@ -188,11 +188,11 @@ const sharedCount = (a: BucketRange, b: BucketRange): number =>
  * Whether a replica was unable to execute a merge that another replica has executed. A replica that missed the merge
  * lacks half of the merged partition's keys, even if its log is the newest.
  */
-const lacksHalf = ({ isBarred, mapEpoch }: GroupCopy, others: readonly GroupCopy[]): boolean =>
+const lacksHalf = ({ isBarred, mapEpoch }: GroupReplica, others: readonly GroupReplica[]): boolean =>
   isBarred &&
   others.some(
     (other) => other.hasState && other.mapEpoch !== undefined && (mapEpoch === undefined || other.mapEpoch > mapEpoch)
   )
 
 /** Sorts the replica with the newer log first. */
-const newestFirst = (a: GroupCopy, b: GroupCopy): number => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex
+const newestFirst = (a: GroupReplica, b: GroupReplica): number => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex

@@ -55,7 +55,7 @@ export interface StepView {
 export type Step =
   | { readonly kind: 'add-learner' | 'promote' | 'demote' | 'remove'; readonly member: MemberId }
   /** This master is not in the desired placement. A desired member becomes master, and then removes the old master. */
-  | { readonly kind: 'hand-over'; readonly to: MemberId }
+  | { readonly kind: 'transfer-leadership'; readonly to: MemberId }
 
 /**
  * The next safe step from a group's replicas to the desired ones (`DESIGN.md`, "How replicas move"). New members first
@@ -193,5 +193,5 @@ export function nextStep(view: StepView): Step | undefined {
   if (leaver !== self) return removeVote(leaver)
   const successors = desired.voters.filter(isReady)
   const successor = successors.find((member) => followerOf(member)?.isUnfit === false) ?? successors[0]
-  return successor === undefined ? undefined : { kind: 'hand-over', to: successor }
+  return successor === undefined ? undefined : { kind: 'transfer-leadership', to: successor }
 }

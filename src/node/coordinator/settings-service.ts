@@ -87,10 +87,10 @@ export class SettingsService {
   }
 }
 
-const answerOf = (map: ClusterMap, refusal: string): SettingsAnswer => ({
+const answerOf = (map: ClusterMap, rejection: string): SettingsAnswer => ({
   epoch: map.epoch,
   requests: requestsOf(map),
-  refusal
+  rejection
 })
 
 /**
@@ -101,7 +101,7 @@ export function logReplaced(log: Logger, map: ClusterMap, requests: readonly Set
   const before = requestsOf(map)
   for (const setting of SETTING_NAMES) {
     const [older, newer] = [followedRequest(before, setting), followedRequest(requests, setting)]
-    if (older === undefined || newer === undefined || older.value === newer.value || newer.source === 'founding')
+    if (older === undefined || newer === undefined || older.value === newer.value || newer.source === 'bootstrap')
       continue
     log.info('a newer request replaces a setting of the cluster', {
       setting,

@@ -35,7 +35,7 @@ export interface PlannedRead {
   readonly next?: { readonly stretch: Stretch; readonly before: Stretch | undefined; readonly keys: FoundKey[] }
 }
 
-const NOTHING_KNOWN: Known = { keys: [], end: 'stretch' }
+const NOTHING_KNOWN: Known = { keys: [], end: 'cached-range' }
 const ALL_KEYS = spanOf({})
 const NO_KEYS: PagePart = { keys: [], after: undefined }
 
@@ -100,7 +100,7 @@ export class BucketReader {
   fromMemory(asked: RunRead<Bucket>, timeMs: number): PagePart | undefined {
     this.#share ??= asked
     const { known } = this.#lookUp(asked, this.#isOneBucket ? 'farthest' : 'last')
-    if (known.end === 'stretch' && (this.#isOneBucket || known.keys.length === 0)) return undefined
+    if (known.end === 'cached-range' && (this.#isOneBucket || known.keys.length === 0)) return undefined
     return this.#withoutExpired(asked, partOf(known), timeMs)
   }
 
@@ -113,7 +113,7 @@ export class BucketReader {
     const subject = this.#subjectOf(asked.run.source)
     const { bucket } = subject
     const { stretch: before, known } = this.#lookUp(asked, 'farthest')
-    if (known.end !== 'stretch') return { asked, disk: undefined, known }
+    if (known.end !== 'cached-range') return { asked, disk: undefined, known }
     const limits = this.#limitsOf(asked, known, before)
     const span = before === undefined ? limits.span : withStart(limits.span, endOf(before.span, reverse), reverse)
     const expiredCount = EXPIRED_FACTOR * (this.#expiredCounts.get(bucket) ?? 0)

@@ -100,7 +100,7 @@ export class NumberedPlaces {
     this.#node = node
     // All members without replicas have the same member number and generation, and may get each other's cursors.
     this.#lastPlace =
-      node.options.hasNoCopies === true
+      node.options.hasNoReplicas === true
         ? new Prng(`${node.options.seed}/places`).below(PLACES)
         : (node.boot.generation % (PLACES / PLACES_PER_GENERATION)) * PLACES_PER_GENERATION
   }

@@ -53,7 +53,7 @@ export interface Known {
    * Why the keys end. `limit`: the read's limit is reached. `span`: the span has no more keys. `stretch`: the cached
    * range ends, and the disk may have more.
    */
-  readonly end: 'limit' | 'span' | 'stretch'
+  readonly end: 'limit' | 'span' | 'cached-range'
 }
 
 /** @param valueBytes the size of the value, if `stored` is only its head */
@@ -168,7 +168,7 @@ export class Stretch {
       sizeBytes += foundBytes(found)
     }
     if (isWhole) return { keys, end: 'span' }
-    return { keys, end: keys.length === countMax || sizeBytes > bytesMax ? 'limit' : 'stretch' }
+    return { keys, end: keys.length === countMax || sizeBytes > bytesMax ? 'limit' : 'cached-range' }
   }
 
   /** Divides the cached range where `span` begins: the last key before it, and all keys from there on. */

@@ -75,7 +75,7 @@ function answerOf(result: StoreResult, ageMsMax: number): TransactionAnswer {
 /** The response to a write that its idempotency key has kept from being applied. */
 export function failureOf(result: StoreResult): Failed {
   switch (result.kind) {
-    case 'refused':
+    case 'rejected':
       if (result.reason === 'idempotency_key_reused')
         return { kind: 'failed', detail: { code: 'idempotency_key_reused' } }
       // This attempt changed nothing, but the idempotency slot no longer tells whether an earlier attempt did.

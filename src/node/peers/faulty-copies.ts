@@ -1,5 +1,5 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
-import type { CopyFaults } from '../../../protocols/cluster/index.js'
+import type { ReplicaFaults } from '../../../protocols/cluster/index.js'
 
 /** A member repeats its report every second. Without one for this many ms, its replicas count as intact again. */
 const FORGET_MS = 5000
@@ -11,7 +11,7 @@ export class FaultyCopies {
     { readonly all: ReadonlySet<PartitionId>; readonly damaged: readonly PartitionId[]; readonly heardMs: number }
   >()
 
-  heard(member: MemberId, { damaged, lost, differing }: CopyFaults, nowMs: number): void {
+  heard(member: MemberId, { damaged, lost, differing }: ReplicaFaults, nowMs: number): void {
     const all = new Set([...damaged, ...lost, ...differing])
     if (all.size === 0) this.#known.delete(member)
     else this.#known.set(member, { all, damaged, heardMs: nowMs })

@@ -21,14 +21,14 @@ export function membershipOptionsOf(
     deadRememberedMs,
     meshMembersMax
   }: NodeTuning,
-  hasNoCopies = false
+  hasNoReplicas = false
 ): MembershipOptions {
   return {
     ...defaultMembershipOptions,
     probeIntervalMs,
     probeDelayMsMax: Math.floor(PROBE_DELAY_SHARE_MAX * probeIntervalMs),
     probeTimeoutMs,
-    syncIntervalMs: hasNoCopies ? Math.min(syncIntervalMs, LISTENER_SYNC_PROBES * probeIntervalMs) : syncIntervalMs,
+    syncIntervalMs: hasNoReplicas ? Math.min(syncIntervalMs, LISTENER_SYNC_PROBES * probeIntervalMs) : syncIntervalMs,
     reconnectIntervalMs,
     deadRememberedMs,
     leftRememberedMs: deadRememberedMs,

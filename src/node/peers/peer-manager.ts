@@ -101,7 +101,7 @@ export class PeerManager implements PeerHealth {
    */
   #unsignedLogAt = 1
   /** The clock requests of received pings whose acks are not sent yet. */
-  readonly #askedMs = new Map<PeerId, number>()
+  readonly #requestedMs = new Map<PeerId, number>()
 
   constructor(node: ClusterContext, random: Prng) {
     const { options, boot, transport, effects, signatures } = node
@@ -116,7 +116,7 @@ export class PeerManager implements PeerHealth {
         multiaddrs: addressesToTell(transport.multiaddrs()),
         http: options.http
       },
-      membershipOptionsOf(options.tuning, options.hasNoCopies),
+      membershipOptionsOf(options.tuning, options.hasNoReplicas),
       random,
       nowMs,
       signatures
@@ -165,7 +165,7 @@ export class PeerManager implements PeerHealth {
     return {
       connectionsWatched: this.#idle.count,
       connectionsToDead: this.#hangUpAtMs.size,
-      silences: this.#silences.count,
+      silentConnections: this.#silences.count,
       reachedByOthers: this.#reachedByOthers.size,
       disconnectedOnce: this.#disconnectedOnce.size,
       downPeers: this.#down.size,
@@ -308,7 +308,7 @@ export class PeerManager implements PeerHealth {
   accepted(peer: PeerId, hello: Hello, nowMs: number): void {
     this.#idle.connected(peer)
     // A member without replicas is never dialled, so its addresses are not kept.
-    if (hello.hasNoCopies === true) return this.#membership.listenerConnected(peer)
+    if (hello.hasNoReplicas === true) return this.#membership.listenerConnected(peer)
     this.#unreached.forget(peer)
     this.#down.delete(peer)
     this.#disconnectedOnce.delete(peer)
@@ -331,7 +331,7 @@ export class PeerManager implements PeerHealth {
   }
 
   step(from: PeerId, message: MembershipMessage, nowMs: number): void {
-    if (message.kind === 'ping' && message.askedMs !== undefined) this.#askedMs.set(from, message.askedMs)
+    if (message.kind === 'ping' && message.requestedMs !== undefined) this.#requestedMs.set(from, message.requestedMs)
     if (message.kind === 'ack' && message.clock !== undefined) this.#node.time.heard(from, message.clock, nowMs)
     this.#membership.step(from, message, nowMs)
   }
@@ -343,7 +343,7 @@ export class PeerManager implements PeerHealth {
       turn: { nowMs }
     } = this.#node
     if (message.kind === 'ping') return { ...message, ...time.question(nowMs) }
-    return message.kind === 'ack' ? { ...message, ...time.answer(this.#askedMs.get(to), nowMs) } : message
+    return message.kind === 'ack' ? { ...message, ...time.answer(this.#requestedMs.get(to), nowMs) } : message
   }
 
   tick(nowMs: number): void {
@@ -492,7 +492,7 @@ export class PeerManager implements PeerHealth {
   #search(): void {
     const { cluster, transport, effects } = this.#node
     // A search would store a record of this node on others, for two days.
-    if (cluster.clusterId === undefined || this.#options.hasNoCopies === true) return
+    if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.ask({ kind: 'discover', rendezvous: cluster.clusterId })
       if (this.#nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity
@@ -577,7 +577,7 @@ export class PeerManager implements PeerHealth {
     const asked = this.#membership.takeEffects()
     if (asked === noMembershipEffects) return
     for (const { to, message } of asked.sends) outbox.membership(to, this.#withClock(to, message))
-    this.#askedMs.clear()
+    this.#requestedMs.clear()
     for (const { kind, record, previous } of asked.events) {
       if (kind === 'died')
         this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)

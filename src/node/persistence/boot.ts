@@ -401,7 +401,7 @@ export function beginBoot(
         case 'batch':
           durableBatch = decodeBatchNumber(value)
           break
-        case 'founding':
+        case 'bootstrap':
           founding = decodeFoundingRecord(value)
           break
         case 'map':
@@ -527,7 +527,7 @@ export function claimDisk(
     lineage:
       before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,
     unrecognisedSince: before?.unrecognisedSince ?? boot.durableBatch,
-    isNewcomer: before?.isNewcomer === true
+    isJoining: before?.isJoining === true
   }
   const durableBatch = toBatchNumber(boot.durableBatch + 1)
   return {

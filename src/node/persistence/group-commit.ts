@@ -72,7 +72,7 @@ export class GroupCommit {
   #flushing: Batch | undefined
   #durable: BatchNumber
   #failure: DiskError | undefined
-  #isHurried = false
+  #isExpedited = false
   /** The time at which the disk was last given something to write, or Infinity before the first write. */
   #wroteMs = Infinity
 
@@ -202,7 +202,7 @@ export class GroupCommit {
 
   /** Flushes without delay from now on, because the node is shutting down. */
   hurry(): void {
-    this.#isHurried = true
+    this.#isExpedited = true
   }
 
   /**
@@ -234,7 +234,7 @@ export class GroupCommit {
 
   #isDue(nowMs: number): boolean {
     const { sinceMs, isUrgent } = this.#gathering
-    return sinceMs !== Infinity && (isUrgent || this.#isHurried || nowMs >= sinceMs + this.#lazyFlushMs)
+    return sinceMs !== Infinity && (isUrgent || this.#isExpedited || nowMs >= sinceMs + this.#lazyFlushMs)
   }
 
   /** Closes the gathering batch, and begins the next one. */

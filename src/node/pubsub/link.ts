@@ -62,7 +62,7 @@ export class Link {
   /** The bytes received since the last frame was sent, and so not confirmed yet. */
   #owedBytes = 0
   /** Why a frame has to be sent even without items. */
-  #due: 'question' | 'answer' | undefined = 'question'
+  #due: 'request' | 'response' | undefined = 'request'
   #idleChecks = 0
 
   constructor(session: number) {
@@ -143,11 +143,11 @@ export class Link {
 
   /** Probes the peer for what it has received. The response reveals lost items. */
   ask(): void {
-    this.#due = 'question'
+    this.#due = 'request'
   }
 
   answer(): void {
-    this.#due ??= 'answer'
+    this.#due ??= 'response'
   }
 
   /** Drops the queue, which releases the publishers that wait for it. */
@@ -223,7 +223,7 @@ export class Link {
     while (this.#flyingCount < end && this.#flyingBytes < endBytes)
       this.#flyingBytes += itemSizeBytes(this.#items[this.#flyingCount++] as LinkItem)
     if (this.#flyingCount === first && this.#due === undefined) return undefined
-    const isUrgent = this.#due === 'question' || (this.#flyingCount > first && this.#versions.length > 0)
+    const isUrgent = this.#due === 'request' || (this.#flyingCount > first && this.#versions.length > 0)
     this.#due = undefined
     this.#owedBytes = 0
     return {

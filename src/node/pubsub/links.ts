@@ -123,8 +123,8 @@ export class Links {
     this.#touch()
   }
 
-  accepted(peer: PeerId, hasNoCopies: boolean): void {
-    if (hasNoCopies) this.#setGuest(peer, true)
+  accepted(peer: PeerId, hasNoReplicas: boolean): void {
+    if (hasNoReplicas) this.#setGuest(peer, true)
     const link = this.#partners.get(peer)?.link
     if (link === undefined && this.#own.count === 0) return
     if (link !== undefined) link.quietChecks = 0
@@ -158,7 +158,7 @@ export class Links {
       return
     }
     const peer = frame.from ?? sender
-    if (frame.from !== undefined && (options.hasNoCopies !== true || !cluster.isMember(sender))) return
+    if (frame.from !== undefined && (options.hasNoReplicas !== true || !cluster.isMember(sender))) return
     // This node must learn of the sender's revocations before it delivers anything (`../DESIGN.md`, "Revoking permissions").
     // The link retransmits the dropped frame.
     if (frame.revokedEpoch > cluster.epoch) return cluster.compare(sender, toEpoch(frame.revokedEpoch))

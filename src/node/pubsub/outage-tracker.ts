@@ -76,7 +76,7 @@ export class OutageTracker {
   #detectIsolation(peers: readonly PeerId[], nowMs: number): void {
     const { options, peerManager } = this.#node
     const running = peers.filter((peer) => this.#linkTo(peer)?.isEstablished === true || !peerManager.isStopped(peer))
-    const half = (running.length + (options.hasNoCopies === true ? 0 : 1)) / 2
+    const half = (running.length + (options.hasNoReplicas === true ? 0 : 1)) / 2
     const silent = running.filter((peer) => this.#outages.has(peer) || this.#linkTo(peer)?.isLate === true)
     if (silent.length >= half) this.#localFaultAtMs = nowMs
     // Only established links end isolation. Otherwise a client that reconnects would be disconnected again and again.

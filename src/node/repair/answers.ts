@@ -1,7 +1,7 @@
 /** Builds and classifies the responses to record repair requests (`DESIGN.md`, "Which copy"). */
 import type { Bucket, LogIndex, MemberId } from '../../base/index.js'
 import { isHole } from '../../core/disk-format/index.js'
-import type { RecordCopy } from '../../../protocols/kv/index.js'
+import type { ReplicaRecord } from '../../../protocols/kv/index.js'
 import type { RecordName } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
@@ -23,7 +23,7 @@ export function answerFor(
   node: ClusterContext,
   { bucket, key }: RecordName,
   hole: Uint8Array | undefined
-): RecordCopy | undefined {
+): ReplicaRecord | undefined {
   const onDisk = readCopy(node, { bucket, key })
   const newest = copyInMemory(node, { bucket, key }) ?? onDisk
   if (onDisk.kind === 'damaged') node.repairs.found(bucket, key, onDisk.reason, 'read')
@@ -72,7 +72,7 @@ export type Meaning = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
 export function meaningOf(
   storageKey: Uint8Array,
   member: MemberId,
-  answer: RecordCopy,
+  answer: ReplicaRecord,
   damage: PresentDamage
 ): Meaning {
   const { position, record, older, isAbsent } = answer

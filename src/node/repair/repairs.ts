@@ -10,7 +10,7 @@ import {
 } from '../../core/disk-format/index.js'
 import { recordText } from '../../core/kv/index.js'
 import { RECORD_KEY_SIZE_BYTES_MAX, REPAIR_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
-import type { RecordCopy, RepairMessage } from '../../../protocols/kv/index.js'
+import type { ReplicaRecord, RepairMessage } from '../../../protocols/kv/index.js'
 import type { Fetched, Finder, RecordName, RecordRepairs, RepairOutcome } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { canBeRefilled } from '../replicas/refills.js'
@@ -68,13 +68,13 @@ interface Job extends RecordName {
   blocksReplay: boolean
   /** The damage as of the last disk read. Undefined if the current record needs no repair. */
   damage: PresentDamage | undefined
-  stage: 'asking' | 'needs-stand-in' | 'writing'
+  stage: 'requesting' | 'needs-stand-in' | 'writing'
   readonly beganMs: number
   dueMs: number
   attempt: Attempt | undefined
   attemptCount: number
   /** A response that can be evaluated once this replica has caught up with its sender, by member. */
-  readonly ahead: Map<MemberId, RecordCopy>
+  readonly ahead: Map<MemberId, ReplicaRecord>
 }
 
 interface Attempt {
@@ -169,7 +169,7 @@ export class Repairs implements RecordRepairs {
       waiters: [],
       blocksReplay: false,
       damage: undefined,
-      stage: 'asking',
+      stage: 'requesting',
       beganMs: this.#node.turn.nowMs,
       dueMs: 0,
       attempt: undefined,
@@ -208,7 +208,7 @@ export class Repairs implements RecordRepairs {
         job.ahead.delete(member)
         this.#judge(job, member, answer, job.attempt)
       }
-      if (job.stage !== 'asking' || this.#jobs.get(job.text) !== job) continue
+      if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) continue
       if (nowMs >= job.dueMs) due.push(job)
       else if (job.attempt !== undefined && job.attempt.silent.size > 0 && nowMs < job.attempt.atMs + RETRY_MS.min)
         awaitedBytes += sizeOf(job)
@@ -217,7 +217,7 @@ export class Repairs implements RecordRepairs {
     this.#makeStandIns()
     let nextMs = Infinity
     for (const { stage, dueMs, waiters, ahead } of this.#jobs.values()) {
-      if (stage === 'asking') nextMs = Math.min(nextMs, ahead.size > 0 ? 0 : dueMs)
+      if (stage === 'requesting') nextMs = Math.min(nextMs, ahead.size > 0 ? 0 : dueMs)
       for (const { untilMs = 0 } of waiters) nextMs = Math.min(nextMs, untilMs)
     }
     this.nextDeadlineMs = Math.max(nextMs, this.#stepAtMs)
@@ -229,7 +229,7 @@ export class Repairs implements RecordRepairs {
       waiter.untilMs ??= nowMs + (waiter.remains === undefined ? WAIT_MS.present : WAIT_MS.frozen)
       return nowMs >= waiter.untilMs ? { kind: 'unknown', reason } : undefined
     })
-    if (job.waiters.length > 0 || job.stage !== 'asking' || this.#jobs.size <= OPEN_MAX) return
+    if (job.waiters.length > 0 || job.stage !== 'requesting' || this.#jobs.size <= OPEN_MAX) return
     this.#jobs.delete(job.text)
     this.overflowed.add(job.bucket)
   }
@@ -357,7 +357,7 @@ export class Repairs implements RecordRepairs {
     const member = this.#node.cluster.memberOf(from)
     if (member === undefined) return
     if (message.kind === 'records-request') return this.#answer(from, message, nowMs)
-    for (const answer of message.copies) {
+    for (const answer of message.records) {
       this.counts.fetchedBytes += bytesOf(answer)
       const job = this.#jobs.get(recordText(answer.bucket, answer.key))
       if (job?.bucket === answer.bucket)
@@ -369,7 +369,7 @@ export class Repairs implements RecordRepairs {
   #answer(to: PeerId, { id, records }: RepairMessage & { readonly kind: 'records-request' }, nowMs: number): void {
     if (nowMs >= this.#answered.untilMs) this.#answered = { untilMs: nowMs + STEP_EVERY_MS, bytes: 0 }
     const bytesMax = Math.min(this.#answered.bytes + REPLY_BYTES, 4 * REPLY_BYTES)
-    const copies: RecordCopy[] = []
+    const copies: ReplicaRecord[] = []
     for (const name of records) {
       if (this.#answered.bytes >= bytesMax) break
       // While a good copy is being written, the disk still has the outdated record.
@@ -379,12 +379,12 @@ export class Repairs implements RecordRepairs {
       this.#answered.bytes += LARGE_VALUE_BYTES + (answer === undefined ? 0 : bytesOf(answer))
       if (answer !== undefined) copies.push(answer)
     }
-    if (copies.length > 0) this.#node.outbox.kv(to, { kind: 'records-reply', id, copies }, 'values')
+    if (copies.length > 0) this.#node.outbox.kv(to, { kind: 'records-reply', id, records: copies }, 'values')
   }
 
   /** @param attempt undefined for a late response, which may bring a good copy, but does not show that there is none */
-  #judge(job: Job, member: MemberId, answer: RecordCopy, attempt: Attempt | undefined): void {
-    if (job.stage !== 'asking' || this.#jobs.get(job.text) !== job) return
+  #judge(job: Job, member: MemberId, answer: ReplicaRecord, attempt: Attempt | undefined): void {
+    if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) return
     const damage = this.#confirmed(job)
     const { record, older, isAbsent } = answer
     if (this.#take(job, [record, older])) return
@@ -478,7 +478,7 @@ export class Repairs implements RecordRepairs {
     makeStandIns(this.#node, bucket, keys, (records) => {
       this.#isMakingStandIns = false
       for (const [at, job] of jobs.entries()) {
-        job.stage = 'asking'
+        job.stage = 'requesting'
         const record = records?.[at]
         if (record !== undefined && this.#confirmed(job) !== undefined && job.attempt !== undefined)
           this.#write(job, record)
@@ -569,4 +569,4 @@ export class Repairs implements RecordRepairs {
 const sizeOf = ({ damage, waiters }: Job): number =>
   (damage?.remains ?? waiters[0]?.remains)?.head?.sizeBytes ?? LARGE_VALUE_BYTES
 
-const bytesOf = ({ record, older }: RecordCopy): number => (record?.length ?? 0) + (older?.length ?? 0)
+const bytesOf = ({ record, older }: ReplicaRecord): number => (record?.length ?? 0) + (older?.length ?? 0)

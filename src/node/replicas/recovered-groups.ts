@@ -76,7 +76,7 @@ export class RecoveredGroups {
     const { replicas, commit, log } = this.#parts
     log.error('a recovery continues from a replica with a damaged log, so some of the newest writes may be missing', {
       partition: replica.partition,
-      wholeUpTo: salvage.whole.index,
+      intactUpTo: salvage.whole.index,
       reason: replica.failure
     })
     for (const key of salvage.staleKeys) commit.delete(key)

@@ -292,7 +292,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    */
   #newcomer(map: ClusterMap, { id, range }: MapPartition): KeysBoot {
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
-    if (map.partitionIdMax < map.foundingPartitionCount && foundingRange(map, id)?.last === range.last) return boot
+    if (map.partitionIdMax < map.initialPartitionCount && foundingRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
     // A damaged replica may have had more buckets than its records show.
     const remains = this.#replicas.some(({ isDamaged }) => isDamaged) && { hasRemains: true as const }
@@ -706,5 +706,5 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
 /**
  * The buckets that a partition had when the cluster was bootstrapped, or undefined if the partition was created later.
  */
-const foundingRange = ({ foundingPartitionCount }: ClusterMap, partition: PartitionId): BucketRange | undefined =>
-  partition < foundingPartitionCount ? bucketRange(partition, foundingPartitionCount) : undefined
+const foundingRange = ({ initialPartitionCount }: ClusterMap, partition: PartitionId): BucketRange | undefined =>
+  partition < initialPartitionCount ? bucketRange(partition, initialPartitionCount) : undefined

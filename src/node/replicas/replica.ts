@@ -287,7 +287,7 @@ export class Replica {
   changeConfiguration(change: ConfigurationChange, nowMs: number): ReturnType<ReplicationGroup['changeConfiguration']> {
     return this.#failure === undefined
       ? this.#touch().changeConfiguration(change, nowMs)
-      : { kind: 'refused', reason: 'not_leader' }
+      : { kind: 'rejected', reason: 'not_leader' }
   }
 
   /**

@@ -44,13 +44,13 @@ export type Admission =
   /** The replica cannot read something that the write needs. */
   | { readonly kind: 'unreadable'; readonly error: Error }
   /** The write is rejected, and has changed nothing. */
-  | { readonly kind: 'refuse'; readonly code: KvFailureCode; readonly reason: string }
+  | { readonly kind: 'reject'; readonly code: KvFailureCode; readonly reason: string }
   /** The write began so long ago that it may have been applied in a session that is forgotten. */
   | { readonly kind: 'forgotten'; readonly forgottenMs: number }
   /** The write has entered the log before. Without a `result`, that entry is not applied yet. */
   | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
 
-export const refuse = (code: KvFailureCode, reason: string): Admission => ({ kind: 'refuse', code, reason })
+export const refuse = (code: KvFailureCode, reason: string): Admission => ({ kind: 'reject', code, reason })
 
 export const ADMIT: Admission = { kind: 'admit' }
 export const NO_FREE_SPACE = refuse('disk_full', 'that of the master, or those of most replicas')

@@ -191,7 +191,7 @@ export class WriteProposer implements ProgramProposer {
         // A slave that lags would apply many blocks at once.
         !this.#queue.machine.isWatched && !taken.some(({ operation }) => operation.op === 'block')
       )
-      if (proposal.kind === 'refused') {
+      if (proposal.kind === 'rejected') {
         if (proposal.reason === 'transferring') {
           this.#writes = [...taken, ...this.#writes.slice(used)]
           return false
@@ -216,7 +216,7 @@ export class WriteProposer implements ProgramProposer {
    * attempt.
    */
   keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void {
-    if (admission.kind === 'refuse') work.settle(failed(admission.code, admission.reason))
+    if (admission.kind === 'reject') work.settle(failed(admission.code, admission.reason))
     else if (admission.kind === 'unreadable')
       awaitRepair(work, admission.error, this.#queue.replica, () => {
         this.#queue.write(work)

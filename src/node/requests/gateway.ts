@@ -148,8 +148,8 @@ export class Gateway implements RequestOwner {
     return this.#writes.next
   }
 
-  get counts(): { waiting: number; answered: number; failed: number } {
-    return { waiting: this.#waiting, answered: this.#answered, failed: this.#failed }
+  get counts(): { waiting: number; succeeded: number; failed: number } {
+    return { waiting: this.#waiting, succeeded: this.#answered, failed: this.#failed }
   }
 
   get unroutedBytes(): number {
@@ -352,7 +352,7 @@ export class Gateway implements RequestOwner {
     request.tracer = tracer
     request.requester = requester
     if (write !== undefined) this.#writes.open(request)
-    if (write !== undefined && this.#node.options.hasNoCopies === true) request.beganMs = this.#beganMs(nowMs)
+    if (write !== undefined && this.#node.options.hasNoReplicas === true) request.beganMs = this.#beganMs(nowMs)
     this.#waiting++
     if (requester !== undefined) this.#shares.add(requester.client, 1)
     this.#deadlines.add(request)
@@ -699,7 +699,8 @@ export class Gateway implements RequestOwner {
         return
       case 'disk_full': {
         const { memoryBytesMax } = this.#node.disk
-        const budget = memoryBytesMax === undefined || this.#node.options.hasNoCopies === true ? {} : { memoryBytesMax }
+        const budget =
+          memoryBytesMax === undefined || this.#node.options.hasNoReplicas === true ? {} : { memoryBytesMax }
         if (mayAnswer) this.#finish(request, { kind: 'failed', detail: { code: 'disk_full', reason, ...budget } })
         else this.#again(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return

@@ -53,7 +53,7 @@ export class Judge {
   }
 
   /** Logs a comparison, unless the replica that wants it has yet to see the last one, which may be the same. */
-  wanted({ partition, range, appliedIndex, isHurried }: Omit<CompareWanted, 'kind'>, nowMs: number): void {
+  wanted({ partition, range, appliedIndex, isExpedited }: Omit<CompareWanted, 'kind'>, nowMs: number): void {
     const queue = this.#node.replicas.queue(partition)
     if (queue === undefined) return
     const { replica } = queue
@@ -61,7 +61,7 @@ export class Judge {
     if (last?.term === replica.group.term && appliedIndex < last.index) return
     replica.tick(nowMs) // an idle replica's clock is out of date
     if (!replica.isMaster || !isComparable(queue, range)) return
-    const proposal = replica.propose('commands', encodeCommandEntry({ origins: [], compare: { range, isHurried } }))
+    const proposal = replica.propose('commands', encodeCommandEntry({ origins: [], compare: { range, isExpedited } }))
     if (proposal.kind === 'accepted') this.#lastLogged.set(queue, { term: replica.group.term, index: proposal.index })
   }
 

@@ -28,7 +28,7 @@ function mendMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: s
   switch (meta.kind) {
     case 'node':
     case 'map':
-    case 'founding':
+    case 'bootstrap':
     case 'cluster-version':
       cluster.storeAgain()
       return true

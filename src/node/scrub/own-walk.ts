@@ -15,7 +15,7 @@ export interface OwnWalkOwner {
 
 /** Verifies the checksums of all records that are in no bucket: votes, logs, sessions, the map and the history. */
 export class OwnWalk implements Stepping {
-  readonly isHurried = false
+  readonly isExpedited = false
   readonly beganMs: number
   readonly #node: NodeContext
   readonly #owner: OwnWalkOwner

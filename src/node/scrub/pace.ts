@@ -21,7 +21,7 @@ const HURRIED_FACTOR = 32
 
 /** A scan that runs in throttled steps. */
 export interface Stepping {
-  readonly isHurried: boolean
+  readonly isExpedited: boolean
   /** False once the scan has ended or was aborted. */
   readonly isOpen: boolean
   /** Calls `done` once, in a later turn, with what the step has cost. */
@@ -31,7 +31,7 @@ export interface Stepping {
 /** Throttles the scrub: runs the steps of a node's scans one at a time, round-robin, urgent scans first. */
 export class Pace {
   /** Whether all scans count as urgent. */
-  isHurried = false
+  isExpedited = false
   hasClients = false
   #readings: Stepping[] = []
   readonly #besideClients: TokenBucket
@@ -62,10 +62,10 @@ export class Pace {
   tick(nowMs: number): void {
     if (nowMs < this.nextDeadlineMs) return
     this.#readings = this.#readings.filter(({ isOpen }) => isOpen)
-    const reading = this.#readings.find(({ isHurried }) => isHurried) ?? this.#readings[0]
+    const reading = this.#readings.find(({ isExpedited }) => isExpedited) ?? this.#readings[0]
     if (reading === undefined) return
-    const isHurried = reading.isHurried || this.isHurried
-    const [busy, quiet] = isHurried ? [this.#hurried, undefined] : [this.#besideClients, this.#withoutClients]
+    const isExpedited = reading.isExpedited || this.isExpedited
+    const [busy, quiet] = isExpedited ? [this.#hurried, undefined] : [this.#besideClients, this.#withoutClients]
     const limit = this.hasClients ? busy : quiet
     this.#stepAtMs = nowMs + Math.max(0, Math.ceil(1000 * (limit?.waitSeconds(0, nowMs) ?? 0)))
     if (this.#stepAtMs > nowMs) return

@@ -76,21 +76,21 @@ export class Passes implements WalkOwner {
   }
 
   /** Requests a comparison from a replica's master, which may be on this node. */
-  ask({ replica }: RequestQueue, { range, isHurried }: Comparing): void {
+  ask({ replica }: RequestQueue, { range, isExpedited }: Comparing): void {
     const { partition, master, group } = replica
-    const wanted = { kind: 'compare-wanted', partition, range, appliedIndex: group.appliedIndex, isHurried } as const
+    const wanted = { kind: 'compare-wanted', partition, range, appliedIndex: group.appliedIndex, isExpedited } as const
     if (replica.isMaster) this.judge.wanted(wanted, this.#node.turn.nowMs)
     else if (master !== undefined) this.#send(master, wanted)
   }
 
   /** A replica is applying the entry of a comparison, and has applied nothing after it. */
-  compare(queue: RequestQueue, { term, index }: AppliedPosition, { range, isHurried }: Comparing): void {
+  compare(queue: RequestQueue, { term, index }: AppliedPosition, { range, isExpedited }: Comparing): void {
     const { partition, master: judge, group, isMaster } = queue.replica
     // The master of an earlier term may be gone, and the entry may be days old.
     if (term !== group.term || judge === undefined || !isComparable(queue, range)) return
     const comparison = { partition, term, index, judge }
     if (isMaster) this.judge.begin(comparison, queue, range, this.#node.turn.nowMs)
-    const pass = this.#open.size < PASSES_MAX ? this.#begin(queue, range, isHurried, { comparison }) : undefined
+    const pass = this.#open.size < PASSES_MAX ? this.#begin(queue, range, isExpedited, { comparison }) : undefined
     if (pass === undefined) this.#vote(comparison, new Array<string>(range.last - range.first + 1).fill(NO_VOTE))
   }
 
@@ -99,20 +99,20 @@ export class Passes implements WalkOwner {
    * @param done gets undefined if the scan was interrupted
    * @returns false if the disk cannot be read now. `done` is not called then
    */
-  readAlone(queue: RequestQueue, range: BucketRange, isHurried: boolean, done?: Pass['done']): boolean {
-    return this.#begin(queue, range, isHurried, { done }) !== undefined
+  readAlone(queue: RequestQueue, range: BucketRange, isExpedited: boolean, done?: Pass['done']): boolean {
+    return this.#begin(queue, range, isExpedited, { done }) !== undefined
   }
 
   #begin(
     queue: RequestQueue,
     range: BucketRange,
-    isHurried: boolean,
+    isExpedited: boolean,
     { comparison, done }: Partial<Pass>
   ): Pass | undefined {
     const { repairs, turn } = this.#node
     let walk: Walk
     try {
-      walk = new Walk(this.#node, this, queue, range, isHurried)
+      walk = new Walk(this.#node, this, queue, range, isExpedited)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       return undefined

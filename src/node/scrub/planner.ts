@@ -109,7 +109,7 @@ export class Planner {
   /** @returns false if the replica just keeps waiting */
   #begin(queue: RequestQueue, range: BucketRange, mayReadAlone: boolean, nowMs: number): boolean {
     const { replica, machine } = queue
-    const isHurried = this.hurriedSinceMs !== undefined
+    const isExpedited = this.hurriedSinceMs !== undefined
     const { voters, learners } = replica.group.configuration
     if (replica.isMaster && voters.length + learners.length === 1) return this.#passes.readAlone(queue, range, false)
     const { term } = replica.group
@@ -125,7 +125,7 @@ export class Planner {
     // Only a comparison of the whole partition can tell whose replica may replace an outvoted one.
     const isOutvoted = this.#ledger.has(range.first, OUTVOTED)
     const whole = { first: machine.counts.first, last: machine.counts.last }
-    this.#passes.ask(queue, isOutvoted ? { range: whole, isHurried: true } : { range, isHurried })
+    this.#passes.ask(queue, isOutvoted ? { range: whole, isExpedited: true } : { range, isExpedited })
     return true
   }
 

@@ -55,10 +55,10 @@ export class ScrubRuns {
     const awaited = new Set(members.map(({ id }) => id).filter((id) => id !== selfMember && health.isPresent(id)))
     const reportOf = ({ id, name }: (typeof members)[number]): ScrubbedMember => {
       const progress = replies.get(id)
-      if (progress === undefined) return { name, answer: health.isPresent(id) ? 'silent' : 'absent' }
+      if (progress === undefined) return { name, response: health.isPresent(id) ? 'silent' : 'absent' }
       return {
         name,
-        answer: 'given',
+        response: 'given',
         progress: { ...progress, findings: progress.findings.map((finding) => findingReport(map, finding)) }
       }
     }

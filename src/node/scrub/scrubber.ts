@@ -33,12 +33,12 @@ const JOIN_MS = 5000
 const RUNS_MAX = 16
 
 /**
- * - `whole`: every record was read, or has been repaired.
+ * - `intact`: every record was read, or has been repaired.
  * - `lost`: the same, except for records of which no member has a good copy.
  * - `damaged`: a record is not repaired yet, a bucket cannot be read, or its records contradict its count.
  * - `interrupted`: the replica has no usable state, or was split, merged or replaced meanwhile. Retry later.
  */
-export type Verified = 'whole' | 'lost' | 'damaged' | 'interrupted'
+export type Verified = 'intact' | 'lost' | 'damaged' | 'interrupted'
 
 /** What the scrubber needs of the parts above it. `EventRouter` implements this interface. */
 export interface ScrubHost {
@@ -67,7 +67,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   readonly #passes: Passes
   readonly #planner: Planner
   readonly #findings: Findings
-  readonly #counts = { readBytes: 0, differences: 0, refills: 0, rewritten: 0 }
+  readonly #counts = { readBytes: 0, differences: 0, resyncs: 0, rewritten: 0 }
   readonly #refills = new Map<Replica, Refill>()
   /** The buckets whose damage was repaired, and which are being read a second time, so that they have a vote. */
   readonly #rereading = new Set<Bucket>()
@@ -172,7 +172,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
 
   #setHurry(sinceMs: number | undefined): void {
     this.#planner.hurriedSinceMs = sinceMs
-    this.#pace.isHurried = sinceMs !== undefined
+    this.#pace.isExpedited = sinceMs !== undefined
   }
 
   /** The remaining work of a run on this node, including new comparisons of the buckets that it has found faulty. */
@@ -217,7 +217,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
    */
   get nextDeadlineMs(): number {
     if (this.#node.replicas.map === undefined) return Infinity
-    const isAtWork = this.#planner.isWaiting || this.#pace.isHurried || this.#refills.size > 0
+    const isAtWork = this.#planner.isWaiting || this.#pace.isExpedited || this.#refills.size > 0
     return Math.min(this.#pace.nextDeadlineMs, this.#passes.nextDeadlineMs, isAtWork ? this.#lookAtMs : Infinity)
   }
 
@@ -255,7 +255,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       })
       this.#pace.add((this.#ownWalk = new OwnWalk(this.#node, this)), nowMs)
     }
-    if (this.#pace.count > 0 || this.#pace.isHurried) this.#pace.hasClients = this.#host.hasClients(nowMs)
+    if (this.#pace.count > 0 || this.#pace.isExpedited) this.#pace.hasClients = this.#host.hasClients(nowMs)
   }
 
   /** Notes the replicas that have arrived or gone, and the damage that others have found. */
@@ -361,7 +361,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     this.#refills.delete(replica)
     for (const { bucket } of walk.readings) this.#ledger.retryMs[bucket] = -Infinity
     if (!walk.isCurrent || nowMs >= untilMs) return
-    this.#counts.refills++
+    this.#counts.resyncs++
     replica.replaceState('a majority of the replicas has another state')
   }
 
@@ -401,5 +401,5 @@ function verifiedOf(readings: readonly Reading[] | undefined): Verified {
   if (readings === undefined) return 'interrupted'
   if (readings.some(({ fault, vote }) => fault === 'open' || fault === 'unreadable' || vote === MISCOUNTED))
     return 'damaged'
-  return readings.some(({ fault }) => fault === 'lost') ? 'lost' : 'whole'
+  return readings.some(({ fault }) => fault === 'lost') ? 'lost' : 'intact'
 }

@@ -56,7 +56,7 @@ export interface WalkOwner {
 export class Walk implements Stepping {
   readonly queue: RequestQueue
   readonly range: BucketRange
-  readonly isHurried: boolean
+  readonly isExpedited: boolean
   readonly beganMs: number
   readonly readings: readonly Reading[]
   /** Whether the scan covers all buckets of the partition. */
@@ -77,13 +77,13 @@ export class Walk implements Stepping {
   #owedCost: number = COST.entry
 
   /** @throws {DiskError} */
-  constructor(node: NodeContext, owner: WalkOwner, queue: RequestQueue, range: BucketRange, isHurried: boolean) {
+  constructor(node: NodeContext, owner: WalkOwner, queue: RequestQueue, range: BucketRange, isExpedited: boolean) {
     const { machine } = queue
     this.#node = node
     this.#owner = owner
     this.queue = queue
     this.range = range
-    this.isHurried = isHurried
+    this.isExpedited = isExpedited
     this.beganMs = node.turn.nowMs
     this.readings = readingsOf(machine, range)
     this.isWhole = range.first === machine.counts.first && range.last === machine.counts.last

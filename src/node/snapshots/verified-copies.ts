@@ -88,7 +88,7 @@ export class VerifiedCopies {
     log.info('a master verifies its replica before another one is deleted', { partition })
     this.#scrubber.verify(partition, (outcome) => {
       verification.endedMs = turn.nowMs
-      verification.isWhole = outcome === 'whole' || outcome === 'lost'
+      verification.isWhole = outcome === 'intact' || outcome === 'lost'
       if (verification.isWhole) verification.onWhole?.()
       else if (outcome === 'interrupted') this.#last.delete(replica)
       else {

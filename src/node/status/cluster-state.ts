@@ -31,7 +31,7 @@ export class ClusterStates {
     const relayed = relayedLinks(view)
     const otherClusters = view.otherClusters.all
     const withoutCopies = view.cluster.withoutCopies().map(({ hello }) => hello.name)
-    if (options.hasNoCopies === true) withoutCopies.push(options.name)
+    if (options.hasNoReplicas === true) withoutCopies.push(options.name)
     if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters, withoutCopies])))
       return this.#state
     const groupOf = groupStates(view, map, new Set(mayLead))

@@ -1,6 +1,6 @@
 import { stayingMembers } from '../../core/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
-import type { ClusterMap, Copying } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, ReplicaTransfer } from '../../../protocols/cluster/index.js'
 import type { Rebalancer } from '../coordinator/rebalancer.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { SnapshotReceiver } from '../snapshots/snapshot-receiver.js'
@@ -33,9 +33,9 @@ export class CopyProgress {
   }
 
   /** Undefined unless this node is new, is leaving, or lacks a replica that the map places on it. */
-  report(nowMs: number): Copying | undefined {
+  report(nowMs: number): ReplicaTransfer | undefined {
     const { cluster, replicas } = this.#node
-    const { map, selfMember: self, isNewcomer } = cluster
+    const { map, selfMember: self, isJoining } = cluster
     if (map === undefined || self === undefined) return undefined
     let placed = 0
     let done = 0
@@ -47,7 +47,7 @@ export class CopyProgress {
       if (replica?.serves === true && replica.group.isMember && !replica.isReceiving) done++
     }
     const isLeaving = map.members.some(({ id, leaving }) => id === self && leaving)
-    if (done === placed && !isNewcomer && !isLeaving) {
+    if (done === placed && !isJoining && !isLeaving) {
       this.#mark = ''
       return undefined
     }

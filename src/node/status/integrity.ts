@@ -1,7 +1,7 @@
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import type { BucketRange, PartitionId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
-import type { CopyFaults } from '../../../protocols/cluster/index.js'
+import type { ReplicaFaults } from '../../../protocols/cluster/index.js'
 import type { IntegrityReport, ScrubHealth } from '../../ports/index.js'
 import type { RecordName } from '../context/record-repairs.js'
 import type { PlacementReports } from '../coordinator/placement-reports.js'
@@ -13,7 +13,7 @@ const REPORT_EVERY_MS = 1000
 const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
 const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
 
-export const hasFaults = ({ damaged, lost, differing }: CopyFaults): boolean =>
+export const hasFaults = ({ damaged, lost, differing }: ReplicaFaults): boolean =>
   damaged.length + lost.length + differing.length > 0
 
 /** Sums up what the scrubber and the repairs know about this node's replicas, and tells the others of their faults. */
@@ -50,7 +50,7 @@ export class Integrity {
   }
 
   /** The faults in the buckets of this node. */
-  faults(): CopyFaults {
+  faults(): ReplicaFaults {
     const { map } = this.#node.cluster
     const partitionsOf = (buckets: Iterable<number>): PartitionId[] =>
       map === undefined ? [] : [...new Set([...buckets].map((bucket) => partitionAt(map, toBucket(bucket)).id))]
@@ -68,11 +68,11 @@ export class Integrity {
    * Like `faults`, plus the voters that wait for a resync. Those need no report, because their masters report them. But
    * a master learns of them a moment later.
    */
-  faultsWithRefills(): CopyFaults {
+  faultsWithRefills(): ReplicaFaults {
     const { cluster, replicas } = this.#node
     const faults = this.faults()
     // A new node has lost nothing. It is still getting its replicas.
-    const refilled = (cluster.isNewcomer ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
+    const refilled = (cluster.isJoining ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
       const replica = replicas.get(id)
       if (replica?.serves !== false) return []
       // A replica that moves back here is a voter by the group's first configuration, but has lost nothing either.

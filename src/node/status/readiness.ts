@@ -82,10 +82,10 @@ export function readinessReport(view: NodeView): ReadinessReport {
           )
         ]
   const informative = [
-    ...(cluster.isNewcomer && cluster.selfMember !== undefined
+    ...(cluster.isJoining && cluster.selfMember !== undefined
       ? [
           {
-            name: 'copies',
+            name: 'redundancy',
             ok: false,
             detail: isPlacedOnlyByOwnFile(view) ? olderFileText(view) : newcomerText(view.rebalancer.missingCopies)
           }
@@ -139,7 +139,7 @@ function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }
 /** The admission check. A member without replicas counts as admitted for as long as it is connected. */
 export function admission(view: NodeView): { readonly ok: boolean; readonly detail: string } {
   const { cluster, options } = view
-  if (options.hasNoCopies === true)
+  if (options.hasNoReplicas === true)
     return cluster.isWelcome
       ? { ok: true, detail: 'a member without replicas' }
       : { ok: false, detail: cluster.situation }

@@ -137,7 +137,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       ...zonesOf({ zone: map && memberByPeer(map, record.peer)?.zone }),
       revoked: cluster.entry.isRevoked(record.peer),
       replicas: replicasOf(memberId),
-      ...(record.peer === options.peer && options.hasNoCopies === true ? { hasNoCopies: true } : {})
+      ...(record.peer === options.peer && options.hasNoReplicas === true ? { hasNoReplicas: true } : {})
     })
   }
   for (const { peer, hello, sinceMs } of cluster.withoutCopies()) {
@@ -160,7 +160,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       revoked: false,
       relayed: [],
       replicas: 0,
-      hasNoCopies: true
+      hasNoReplicas: true
     })
   }
   for (const member of map?.members ?? []) {

@@ -14,7 +14,7 @@ export function statusReport(view: NodeView): StatusReport {
   const readiness = readinessReport(view)
   const tolerance = toleranceView(view)
   const zones = zoneTolerance(tolerance, () => view.rebalancer.reportedZones(view.nowMs))
-  const copying = view.copyProgress.report(view.nowMs)
+  const replicaTransfer = view.copyProgress.report(view.nowMs)
   return {
     name: options.name,
     peer: options.peer,
@@ -43,7 +43,7 @@ export function statusReport(view: NodeView): StatusReport {
     },
     ...countersOf(view),
     failureTolerance: failureTolerance(tolerance),
-    ...(copying === undefined ? {} : { copying }),
+    ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
     ...(zones.length === 0 ? {} : { zones })
   }
 }

@@ -54,7 +54,7 @@ export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnsw
 function ownCondition(view: NodeView): NodeCondition {
   const { options, cluster, commit, peerManager, nowMs } = view
   const { ready, checks } = readinessReport(view)
-  const copying = view.copyProgress.report(nowMs)
+  const replicaTransfer = view.copyProgress.report(nowMs)
   const faults = view.integrity.faultsWithRefills()
   const { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage } = view.integrity.report()
   return {
@@ -64,7 +64,7 @@ function ownCondition(view: NodeView): NodeCondition {
       ? { isNew: true }
       : {}),
     ...(view.stopping || view.rebalancer.client.isRequestingExit ? { isStopping: true } : {}),
-    ...(copying === undefined ? {} : { copying }),
+    ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
     ...(hasFaults(faults) ? { faults } : {}),
     scrub: { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage },
     localHealth: peerManager.localHealth,
@@ -94,11 +94,11 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: Findings
     const isSilent = member !== undefined && silent.has(member)
     return {
       ...report,
-      answer: condition !== undefined ? 'given' : isSilent ? 'silent' : 'not_asked',
+      response: condition !== undefined ? 'given' : isSilent ? 'silent' : 'not_queried',
       version: condition?.version,
       ready: condition?.isReady,
       ...(condition?.isNew === true ? { isNew: true } : {}),
-      ...(condition?.copying === undefined ? {} : { copying: condition.copying }),
+      ...(condition?.replicaTransfer === undefined ? {} : { replicaTransfer: condition.replicaTransfer }),
       ...(condition?.faults === undefined ? {} : { faults: condition.faults }),
       ...(condition?.scrub === undefined ? {} : { scrub: condition.scrub }),
       localHealth: condition?.localHealth,

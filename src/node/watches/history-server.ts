@@ -1,7 +1,7 @@
 import type { BucketRange, PartitionId, PeerId } from '../../base/index.js'
 import { recoveryCountOf } from '../../core/cluster-map/index.js'
 import { spanBytes } from '../../../protocols/kv/index.js'
-import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
+import type { ChangeSpan, PullAnswer, PullRejection, PullRequest } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { History } from './history.js'
 import { contains, overlaps } from './ranges.js'
@@ -93,7 +93,7 @@ export class HistoryServer {
   pull(from: PeerId, request: PullRequest, nowMs: number): void {
     const count = this.#countByPeer.get(from) ?? 0
     if (count >= WAITING_PER_PEER_MAX) {
-      this.#transmit(from, { kind: 'pull-refused', id: request.id, reason: 'elsewhere' })
+      this.#transmit(from, { kind: 'pull-rejected', id: request.id, reason: 'elsewhere' })
       return
     }
     this.#countByPeer.set(from, count + 1)
@@ -127,13 +127,13 @@ export class HistoryServer {
     if (this.#waiting.length > 0 && this.#checkAtMs === Infinity) this.#checkAtMs = nowMs + CHECK_EVERY_MS
   }
 
-  #send({ from, request: { id } }: WaitingPull, found: ChangeSpan | PullRefusal): void {
+  #send({ from, request: { id } }: WaitingPull, found: ChangeSpan | PullRejection): void {
     const count = (this.#countByPeer.get(from) ?? 1) - 1
     if (count === 0) this.#countByPeer.delete(from)
     else this.#countByPeer.set(from, count)
     this.#transmit(
       from,
-      typeof found === 'string' ? { kind: 'pull-refused', id, reason: found } : { kind: 'pulled', id, span: found }
+      typeof found === 'string' ? { kind: 'pull-rejected', id, reason: found } : { kind: 'pulled', id, span: found }
     )
   }
 
@@ -141,7 +141,7 @@ export class HistoryServer {
   #find(
     { request: { recoveryCount, bucket, after, range }, dueMs }: WaitingPull,
     nowMs: number
-  ): ChangeSpan | PullRefusal | undefined {
+  ): ChangeSpan | PullRejection | undefined {
     const {
       cluster: { map },
       replicas

@@ -1,6 +1,6 @@
 import type { Bucket, BucketRange, KvErrorDetail, PeerId, Revision } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
-import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
+import type { ChangeSpan, PullAnswer, PullRejection, PullRequest } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ReplicaLocations } from '../requests/forwarded-requests.js'
 import type { Gateway } from '../requests/gateway.js'
@@ -148,7 +148,7 @@ export class Pulls {
   answered(from: PeerId, answer: PullAnswer): void {
     const pull = this.#byId.get(answer.id)
     if (pull?.peer !== from) return
-    if (answer.kind === 'pull-refused') {
+    if (answer.kind === 'pull-rejected') {
       this.#passOver(pull, answer.reason)
       return
     }
@@ -171,7 +171,7 @@ export class Pulls {
       if (pull.peer === peer && this.#all.has(pull)) this.#passOver(pull, 'silent')
   }
 
-  #passOver(pull: Pull, reason: PullRefusal | 'silent'): void {
+  #passOver(pull: Pull, reason: PullRejection | 'silent'): void {
     const nowMs = this.#nowMs
     this.#byId.delete(pull.id)
     pull.id = 0

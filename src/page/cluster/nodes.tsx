@@ -18,14 +18,14 @@ const UNSCROLLED_COUNT_MAX = 8
 const NAMED_COUNT_MAX = 20
 
 interface NodesProps {
-  readonly overview: Pick<Json<Overview>, 'members' | 'withoutCopies' | 'zones' | 'preferredZone'>
+  readonly overview: Pick<Json<Overview>, 'members' | 'withoutReplicas' | 'zones' | 'preferredZone'>
   readonly chosenNode: string | undefined
   readonly onChoose: (name: string | undefined) => void
 }
 
 export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Element {
   const { members, preferredZone } = overview
-  const withoutCopies = overview.withoutCopies ?? []
+  const withoutReplicas = overview.withoutReplicas ?? []
   const zones = overview.zones ?? []
   const rankOf = ({ health }: Member): number => Number(members.length > UNSCROLLED_COUNT_MAX && health === 'alive')
   const rows = members.toSorted(
@@ -85,12 +85,12 @@ export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Eleme
         rows={rows}
         keyOf={({ name, http }) => `${name} ${http}`}
       />
-      {withoutCopies.length > 0 && (
+      {withoutReplicas.length > 0 && (
         <p class="muted">
           <small>
-            Without replicas: {withoutCopies.slice(0, NAMED_COUNT_MAX).join(', ')}
-            {withoutCopies.length > NAMED_COUNT_MAX &&
-              ` and ${formatCount(withoutCopies.length - NAMED_COUNT_MAX)} more`}
+            Without replicas: {withoutReplicas.slice(0, NAMED_COUNT_MAX).join(', ')}
+            {withoutReplicas.length > NAMED_COUNT_MAX &&
+              ` and ${formatCount(withoutReplicas.length - NAMED_COUNT_MAX)} more`}
           </small>
         </p>
       )}
@@ -98,12 +98,12 @@ export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Eleme
   )
 }
 
-function stateOf({ health, revoked, leaving, copying, relayed }: Member): JSX.Element {
+function stateOf({ health, revoked, leaving, replicaTransfer, relayed }: Member): JSX.Element {
   const relays = [...new Set(relayed.flatMap(({ through }) => through ?? []))]
   const [tone, word] = revoked ? (['critical', 'revoked'] as const) : STATES[health]
   return (
     <>
-      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>} {copying && <Badge>transferring</Badge>}{' '}
+      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>} {replicaTransfer && <Badge>transferring</Badge>}{' '}
       {relays.length > 0 && (
         <span title={`No direct way to ${relayed.map(({ to }) => to).join(', ')}`}>
           <Badge>relayed by {relays.join(', ')}</Badge>

@@ -44,14 +44,14 @@ export function Verdict({
         )}
         {!isStale &&
           members
-            .flatMap(({ name, copying }) =>
-              !copying ? (
+            .flatMap(({ name, replicaTransfer }) =>
+              !replicaTransfer ? (
                 []
               ) : (
-                <label key={name} class="cluster-copying">
-                  <progress value={copying.done} max={copying.total} />
+                <label key={name} class="cluster-transfer">
+                  <progress value={replicaTransfer.done} max={replicaTransfer.total} />
                   <small class="muted">
-                    {name}: {copying.done} of {counted(copying.total, 'partition')}
+                    {name}: {replicaTransfer.done} of {counted(replicaTransfer.total, 'partition')}
                   </small>
                 </label>
               )

@@ -102,7 +102,7 @@ export function ValueEditor({ content, read: { value, problem }, onChange }: Edi
         </div>
       </div>
       {refusal !== undefined && (
-        <p class="field-problem" role="alert">
+        <p class="field-error" role="alert">
           {refusal}
         </p>
       )}

@@ -18,7 +18,7 @@ const PROMISES: readonly PromiseRow[] = [
 ]
 const OUTCOMES = [
   ['acknowledged', 'Writes acknowledged'],
-  ['refused', 'Rejected, unchanged'],
+  ['rejected', 'Rejected, unchanged'],
   ['unknown', 'Outcome unknown']
 ] as const
 
@@ -88,7 +88,7 @@ function PromiseItem({
   const [brokenCount, testedCount] = [check?.violations[kind] ?? 0, check?.[evidence] ?? 0]
   const tone = brokenCount > 0 ? 'critical' : testedCount > 0 ? 'ok' : 'info'
   const word = { critical: `broken ${counted(brokenCount, 'time')}`, ok: 'holds', info: 'not tested yet' }[tone]
-  const isDeferred = kind === 'phantom' && check?.state === 'running' && check.refused > 0
+  const isDeferred = kind === 'phantom' && check?.state === 'running' && check.rejected > 0
   return (
     <li>
       <StatusIcon tone={tone} />

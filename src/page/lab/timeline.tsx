@@ -15,7 +15,7 @@ const SPAN_MS_MIN = 20_000
 const minutesOf = (ms: number): string =>
   `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1000) % 60).padStart(2, '0')}`
 
-export function Timeline({ report: { faults, nowMs, scenarioProblem }, isAway, send }: LabProps): JSX.Element {
+export function Timeline({ report: { faults, nowMs, scenarioError }, isAway, send }: LabProps): JSX.Element {
   const saving = useAction()
   const firstMs = faults[0]?.atMs ?? 0
   const endOf = ({ endedAtMs }: Fault): number => endedAtMs ?? nowMs
@@ -61,7 +61,7 @@ export function Timeline({ report: { faults, nowMs, scenarioProblem }, isAway, s
         Clear
       </Button>
       <Button
-        isBusy={isAway || saving.isBusy || scenarioProblem !== null}
+        isBusy={isAway || saving.isBusy || scenarioError !== null}
         onClick={() => {
           saving.run(saveScenario)
         }}
@@ -85,13 +85,13 @@ export function Timeline({ report: { faults, nowMs, scenarioProblem }, isAway, s
           <small class="muted">
             A pause is how long a write of the check took through the other nodes, with its retries.
           </small>
-          {scenarioProblem === null ? (
+          {scenarioError === null ? (
             <p>
               The simulator repeats these faults, and checks much more:{' '}
               <Command text={`npx gokeydb sim --scenario ${FILE_NAME} --seeds 10`} />
             </p>
           ) : (
-            <p class="muted">There is no scenario: {scenarioProblem}.</p>
+            <p class="muted">There is no scenario: {scenarioError}.</p>
           )}
         </>
       )}

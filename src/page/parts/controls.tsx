@@ -32,7 +32,7 @@ export function Field({ label, hint, problem, children }: FieldProps): JSX.Eleme
     <div class="field">
       <label for={id}>{label}</label>
       {children({ id, 'aria-describedby': `${id}-hint`, 'aria-invalid': problem !== undefined })}
-      <small id={`${id}-hint`} class={problem === undefined ? 'muted' : 'field-problem'}>
+      <small id={`${id}-hint`} class={problem === undefined ? 'muted' : 'field-error'}>
         {problem ?? hint}
       </small>
     </div>

@@ -41,12 +41,12 @@ const SHOWN_AS = {
   [RESOURCES.requests]: { name: 'client_requests', unit: 'items' },
   [RESOURCES.lastingRequests]: { name: 'http_streams', unit: 'items' },
   [RESOURCES.bodyBytes]: { name: 'http_bodies', unit: 'bytes' },
-  [RESOURCES.answerBytes]: { name: 'http_answers', unit: 'bytes' },
+  [RESOURCES.responseBytes]: { name: 'http_responses', unit: 'bytes' },
   [RESOURCES.redisConnections]: { name: 'redis_connections', unit: 'items' },
   [RESOURCES.commandBytes]: { name: 'redis_commands', unit: 'bytes' },
   [RESOURCES.replyBytes]: { name: 'redis_replies', unit: 'bytes' },
   [RESOURCES.reports]: { name: 'client_reports', unit: 'items' },
-  [RESOURCES.questions]: { name: 'coordinator_questions', unit: 'items' }
+  [RESOURCES.questions]: { name: 'coordinator_requests', unit: 'items' }
 } as const satisfies Partial<Record<Resource, Pick<QueueUse, 'name' | 'unit'>>>
 
 type ShownResource = keyof typeof SHOWN_AS

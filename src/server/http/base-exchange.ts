@@ -64,7 +64,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   act: string | undefined
   outcome = 'abandoned'
   status = 0
-  answerBytes = 0
+  responseBytes = 0
   bodyBytes = 0
   durationMs = 0
   /** For `StoreOptions`. Undefined unless the client has requested `Server-Timing`. */
@@ -318,7 +318,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
    * this `status` itself.
    */
   abandon(status = CLIENT_GONE): void {
-    this.#settle(status, this.answerBytes, undefined)
+    this.#settle(status, this.responseBytes, undefined)
   }
 
   /** The headers that middleware has added. */
@@ -326,18 +326,18 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     return this.#moreHeaders ?? []
   }
 
-  #settle(status: number, answerBytes: number, answer: Answer | undefined): void {
+  #settle(status: number, responseBytes: number, answer: Answer | undefined): void {
     if (this.#settled) return
     this.#settled = true
     this.status = this.connection.socket.destroyed ? CLIENT_GONE : status
-    this.answerBytes = answerBytes
+    this.responseBytes = responseBytes
     this.connection.activeAtMs = performance.now()
     this.durationMs = this.connection.activeAtMs - this.#readAtMs
     if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
     if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
     this.shared.middleware.answered(this)
     // A streamed response has already counted its own bytes.
-    this.client.countBytes(this.bodyBytes + (answer !== undefined && status < 400 ? answerBytes : 0))
+    this.client.countBytes(this.bodyBytes + (answer !== undefined && status < 400 ? responseBytes : 0))
     this.releaseRequest()
     this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()

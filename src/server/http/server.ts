@@ -70,7 +70,7 @@ export class HttpServer {
       log: new QuietLog(log),
       bodies: gate.limits.newBudget(RESOURCES.bodyBytes, options.bodiesBytesMax),
       bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
-      answers: gate.limits.newBudget(RESOURCES.answerBytes, options.answersBytesMax),
+      answers: gate.limits.newBudget(RESOURCES.responseBytes, options.answersBytesMax),
       pages: new PageWriter(options.answersBytesMax / 4),
       connections: new Connections(gate.limits),
       lasting: new LastingRequests(options.connectionsMax, gate),

@@ -6,7 +6,7 @@ export interface RouteCounts {
   '2xx': number
   '4xx': number
   '5xx': number
-  answerBytes: number
+  responseBytes: number
   /** Milliseconds from each request to its response, added up. */
   totalMs: number
 }

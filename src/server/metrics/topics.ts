@@ -39,11 +39,15 @@ function node({ status, node }: Readings): Family[] {
       )
     ),
     gauge(
-      'copying',
+      'replica_transfer_active',
       'Whether the node is new, is leaving, or lacks replicas that belong on it.',
-      status.copying !== undefined
+      status.replicaTransfer !== undefined
     ),
-    gauge('copying_idle_seconds', 'For how long that has not advanced, or 0.', (status.copying?.idleMs ?? 0) / 1000),
+    gauge(
+      'replica_transfer_idle_seconds',
+      'For how long that has not advanced, or 0.',
+      (status.replicaTransfer?.idleMs ?? 0) / 1000
+    ),
     gauge('map_epoch', 'The version of the cluster map that this node has.', status.epoch),
     gauge('coordinator', 'Whether this node is the coordinator.', status.coordinator === status.name),
     gauge('scaling', 'Whether a plan is changing the number of partitions.', node.isScaling),
@@ -84,7 +88,7 @@ function requests({ status, node, redis }: Readings): Family[] {
     counter(
       'requests_succeeded_total',
       "Requests to partitions, including the node's own, that succeeded.",
-      status.requests.answered
+      status.requests.succeeded
     ),
     counter(
       'requests_failed_total',
@@ -92,7 +96,7 @@ function requests({ status, node, redis }: Readings): Family[] {
       status.requests.failed
     ),
     counter('scan_read_bytes_total', "Keys and values that scans have read from this node's disk.", node.scanReadBytes),
-    gauge('watches', "Open watches of this node's clients.", status.remembered.underWay['watches'] ?? 0),
+    gauge('watches', "Open watches of this node's clients.", status.remembered.inFlight['watches'] ?? 0),
     counter('redis_commands_total', 'Commands of Redis clients.', redis?.commandCount),
     counter('redis_connections_total', 'Connections that Redis clients have opened.', redis?.connectionCount),
     counter(
@@ -112,7 +116,7 @@ function pubsub({ node }: Readings): Family[] {
     counter('pubsub_sent_total', 'Messages sent to other nodes, once for each node.', sent),
     counter('pubsub_received_total', 'Messages received from other nodes.', received),
     counter(
-      'pubsub_links_given_up_total',
+      'pubsub_links_aborted_total',
       'How often a connected node confirmed nothing for so long that messages for it were dropped.',
       linksGivenUp
     ),
@@ -156,7 +160,7 @@ function http({ routes = new Map() }: Readings): Family[] {
     counter(
       'http_response_bytes_total',
       'Size of the bodies of HTTP responses, added up.',
-      all.map(([route, { answerBytes }]) => [{ route }, answerBytes])
+      all.map(([route, { responseBytes }]) => [{ route }, responseBytes])
     )
   ]
 }
@@ -355,7 +359,7 @@ function scrub({ status }: Readings): Family[] {
     counter(
       'outvoted_replicas_total',
       'How often a replica on this node was replaced because the majority had other data.',
-      integrity.refills
+      integrity.resyncs
     )
   ]
 }
@@ -464,7 +468,7 @@ function tls({ certificate }: Readings): Family[] {
     gauge(
       'tls_reload_failed',
       '1 if the TLS files have changed but cannot be used, else 0.',
-      certificate.reloadProblem !== undefined
+      certificate.reloadError !== undefined
     )
   ]
 }

@@ -25,7 +25,7 @@ export { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../../core/pro
 
 export const WRONG_TYPE_REPLY = errorReply(WRONG_TYPE)
 export const ANSWER_LOST = errorReply(
-  'ANSWERLOST the command was executed, but its reply could not be kept; do not send it again'
+  'REPLYLOST the command was executed, but its reply could not be kept; do not send it again'
 )
 export const tryAgain = (reason: string): ErrorReply => errorReply(`TRYAGAIN ${reason}; nothing was changed`)
 export const NO_CAPACITY_FOR_REPLY = tryAgain('other replies take the memory that this node has for replies')
@@ -111,8 +111,8 @@ const PREFIXES: {
   condition_failed: 'INTERNAL',
   operation_invalid: 'INTERNAL',
   member_unknown: 'INTERNAL',
-  change_refused: 'INTERNAL',
-  origin_refused: 'INTERNAL',
+  change_rejected: 'INTERNAL',
+  origin_rejected: 'INTERNAL',
   host_unknown: 'INTERNAL',
   token_unknown: 'INTERNAL',
   export_gone: 'INTERNAL'

@@ -3,7 +3,7 @@ import { option, parseOptions } from '../../support/options.js'
 import { ask, eventually, freePorts, getKey, NodeProcess, setKey, temporaryDirectory } from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
 
-const USAGE = `npm run suite -- bootstrapping [--times 20] [at-once] [lost-disk]
+const USAGE = `npm run suite -- bootstrap [--times 20] [at-once] [lost-disk]
 
 Real processes that start with the same --expect 3 and --join, and differ only in their ports and directories.`
 

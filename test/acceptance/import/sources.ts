@@ -73,7 +73,7 @@ export async function readRedis(program: string): Promise<string> {
       'SELECT 0',
       'CONFIG RESETSTAT'
     ])
-    await dryRun(`redis://${host} --json`, 6, /"readCount":3,.*"refusedCount":5/)
+    await dryRun(`redis://${host} --json`, 6, /"readCount":3,.*"rejectedCount":5/)
     expect.match(await client.ask('INFO commandstats'), 'cmdstat_get:calls=2,', 'the large value was not loaded')
     await dryRun(`redis://${host}/0`, 6, /not taken: "l" of database 0: an element has more than/)
     await dryRun(`redis://${host} --prefix jobs`, 0, /consumer groups of the stream "jobs" of database 0 are left out/)

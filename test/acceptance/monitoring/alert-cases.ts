@@ -69,20 +69,22 @@ export const ALERT_CASES: Readonly<Record<string, AlertCase>> = {
   GoKeyDBRequestsFailing: { firing: requests('unknown'), quiet: requests('conflict') },
   GoKeyDBNodeDown: on('up', 0, 1),
   GoKeyDBNodeNotReady: {
-    firing: { gokeydb_ready: steady(0), gokeydb_copying: steady(0) },
-    quiet: { gokeydb_ready: steady(0), gokeydb_copying: steady(1) }
+    firing: { gokeydb_ready: steady(0), gokeydb_replica_transfer_active: steady(0) },
+    quiet: { gokeydb_ready: steady(0), gokeydb_replica_transfer_active: steady(1) }
   },
   GoKeyDBMemberMissing: on('gokeydb_members{health="dead"}', 1, 0, { 'gokeydb_members{health="alive"}': steady(4) }),
   GoKeyDBNoFailureTolerance: { firing: members(3), quiet: members(1) },
   GoKeyDBTwoClusters: on('gokeydb_other_clusters', 1, 0),
   GoKeyDBMembersSeparated: on('gokeydb_members_separated', 1, 0),
-  GoKeyDBCopyingStalled: on('gokeydb_copying_idle_seconds', 120, 10, { gokeydb_copying: steady(1) }),
+  GoKeyDBReplicaTransferStalled: on('gokeydb_replica_transfer_idle_seconds', 120, 10, {
+    gokeydb_replica_transfer_active: steady(1)
+  }),
   GoKeyDBSlavesBehind: on('gokeydb_slaves_behind', 1, 0),
   GoKeyDBFrequentElections: { firing: elections(10), quiet: elections(3) },
   GoKeyDBClockOff: on('gokeydb_clock_offset_seconds', -3, 1),
   GoKeyDBMixedVersions: { firing: versions('2'), quiet: versions('1'), minutes: 370 },
   GoKeyDBValuesLost: on('gokeydb_lost_values', 1, 0),
-  GoKeyDBCopiesDiffer: {
+  GoKeyDBReplicasDiffer: {
     firing: { gokeydb_differing_buckets: steady(1) },
     quiet: { gokeydb_differing_buckets: '0+0x25 1+0x5' }
   },

@@ -49,7 +49,7 @@ interface Run {
 const total = (seconds: readonly Second[], name: keyof Counts): number =>
   seconds.reduce((sum, second) => sum + second[name], 0)
 const isFull = (second: Second | undefined, carried: number): boolean =>
-  second !== undefined && second.succeeded >= FULL_SHARE * carried && second.refused + second.failed === 0
+  second !== undefined && second.succeeded >= FULL_SHARE * carried && second.rejected + second.failed === 0
 
 /** `npm run suite -- overload`. @returns whether the targets are reached */
 async function measureOverload(say: (line: string) => void): Promise<boolean> {
@@ -136,7 +136,7 @@ async function overload(system: GoKeyDb, pipelines: Pipelines, plan: Plan): Prom
       const mib = Math.round(Math.max(...system.pids.map(anonymousMib)))
       seconds.push({
         succeeded: since('succeeded'),
-        refused: since('refused'),
+        rejected: since('rejected'),
         failed: since('failed'),
         unsent: since('unsent'),
         mib,
@@ -180,7 +180,7 @@ function report(
   const isReached = share >= OWED.succeededShare && fullSecond <= OWED.recoverySeconds && electionCount === 0
   say(`\n${protocol}: the nodes carry ${carried.toFixed(0)} a second`)
   say(
-    `  overload: ${times('succeeded')} of that succeeded, ${times('refused')} rejected, ${times('failed')} failed, ${times('unsent')} kept out by back-pressure`
+    `  overload: ${times('succeeded')} of that succeeded, ${times('rejected')} rejected, ${times('failed')} failed, ${times('unsent')} kept out by back-pressure`
   )
   say(
     `  successes in each second: ${during.map(({ succeeded }) => succeeded).join(' ')}; after: ${after.map(({ succeeded }) => succeeded).join(' ')}`

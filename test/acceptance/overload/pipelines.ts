@@ -6,8 +6,8 @@ import { bytesOf, requestOf } from '../../support/requests.js'
 import type { Work } from '../../support/requests.js'
 import { ResponseReader } from '../../support/response-reader.js'
 
-/** `refused`: 429 or `-BUSY`. `failed`: any other error, or a connection that broke. */
-type Outcome = 'succeeded' | 'refused' | 'failed'
+/** `rejected`: 429 or `-BUSY`. `failed`: any other error, or a connection that broke. */
+type Outcome = 'succeeded' | 'rejected' | 'failed'
 /** `unsent`: due while every connection had `DEPTH_MAX` requests in flight, so the node's back-pressure kept it out. */
 export type Counts = Record<Outcome | 'unsent', number>
 
@@ -32,7 +32,7 @@ export const httpProtocol = (work: Work): Protocol => ({
   messages: forKeys((key) => bytesOf(requestOf(work, key, VALUE_BYTES), work.base)),
   reader(onAnswer) {
     const reader = new ResponseReader((status) => {
-      onAnswer(status === 200 || status === 404 ? 'succeeded' : status === 429 ? 'refused' : 'failed')
+      onAnswer(status === 200 || status === 404 ? 'succeeded' : status === 429 ? 'rejected' : 'failed')
     })
     return (bytes) => {
       reader.push(bytes)
@@ -52,7 +52,7 @@ export const redisProtocol = (workload: 'set' | 'get'): Protocol => ({
       rest = lines.pop() ?? ''
       for (const line of lines)
         if (!/^\$\d/.test(line))
-          onAnswer(line.startsWith('-BUSY') ? 'refused' : line.startsWith('-') ? 'failed' : 'succeeded')
+          onAnswer(line.startsWith('-BUSY') ? 'rejected' : line.startsWith('-') ? 'failed' : 'succeeded')
     }
   }
 })
@@ -68,7 +68,7 @@ interface Line {
  */
 export class Pipelines {
   /** Cumulative counts of request outcomes. */
-  readonly counts: Counts = { succeeded: 0, refused: 0, failed: 0, unsent: 0 }
+  readonly counts: Counts = { succeeded: 0, rejected: 0, failed: 0, unsent: 0 }
   readonly #runs: Buffer[] = []
   readonly #lines: Line[] = []
   #inFlightCount = 0

@@ -99,7 +99,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     expect.is(await button(tab, /^(New key|Delete.*|Edit|Expiry)$/).count(), 0)
     await tab.show('Administration')
     await sees(tab, 'Sign in as an administrator')
-    await tab.checkLooks('admin-refused')
+    await tab.checkLooks('admin-rejected')
     await signIn(tab, adminToken)
     await button(tab, 'New token').waitFor()
   })

@@ -52,7 +52,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
       await page.getByLabel('A fault lasts').selectOption('')
 
       await button(page, 'Isolate node3').click()
-      await rises(page, 'refused', 5)
+      await rises(page, 'rejected', 5)
       await button(page, 'Freeze node1').click()
       await shows(page, 'node1', 'frozen')
       await page.getByRole('heading', { name: 'Some requests may fail' }).waitFor()

@@ -2,6 +2,6 @@ import { runCheck } from '../checks.js'
 import { reportScaling } from './scale.js'
 
 await runCheck(
-  'npm run suite -- scale [--nodes N] [--keys N] [--rate N] [--seconds N] [--ratio N] [--patience SECONDS]',
+  'npm run suite -- scale [--nodes N] [--keys N] [--rate N] [--seconds N] [--ratio N] [--timeout SECONDS]',
   reportScaling
 )

@@ -26,7 +26,7 @@ export interface ScalingOptions {
   /** The highest acceptable latency, as a multiple of the baseline. */
   readonly ratioMax: number
   /** The time limit for one change in s. */
-  readonly patienceSeconds: number
+  readonly timeoutSeconds: number
 }
 
 export const scalingOptionsDefault: ScalingOptions = {
@@ -35,7 +35,7 @@ export const scalingOptionsDefault: ScalingOptions = {
   perSecond: 100,
   secondsBefore: 20,
   ratioMax: 5,
-  patienceSeconds: 600
+  timeoutSeconds: 600
 }
 
 /**
@@ -57,9 +57,9 @@ const LOST_SHOWN_MAX = 5
  * @returns the targets that were not reached
  */
 export async function measureScaling(options: ScalingOptions, say: (line: string) => void): Promise<string[]> {
-  const { nodes: few, keys, perSecond, secondsBefore, patienceSeconds } = options
+  const { nodes: few, keys, perSecond, secondsBefore, timeoutSeconds } = options
   const many = 2 * few
-  const limitMs = patienceSeconds * 1000
+  const limitMs = timeoutSeconds * 1000
   const names = Array.from({ length: many }, (_, i) => `n${i + 1}`)
   const newer = names.slice(few)
   const nodes = new JoinedNodes(few)
@@ -125,14 +125,14 @@ export async function measureScaling(options: ScalingOptions, say: (line: string
 
 /** `npm run suite -- scale […]`: returns whether all targets were reached. */
 export async function reportScaling(say: (line: string) => void): Promise<boolean> {
-  const { nodes, keys, perSecond, secondsBefore, ratioMax, patienceSeconds } = scalingOptionsDefault
+  const { nodes, keys, perSecond, secondsBefore, ratioMax, timeoutSeconds } = scalingOptionsDefault
   const chosen = parseOptions({
     nodes: option.number('--nodes', nodes),
     keys: option.number('--keys', keys),
     perSecond: option.number('--rate', perSecond),
     secondsBefore: option.number('--seconds', secondsBefore),
     ratioMax: option.number('--ratio', ratioMax, { fractions: true }),
-    patienceSeconds: option.number('--patience', patienceSeconds)
+    timeoutSeconds: option.number('--timeout', timeoutSeconds)
   })
   const problems = await measureScaling(chosen, say)
   say(problems.length === 0 ? 'everything owed was reached' : `not reached:\n${problems.join('\n')}`)

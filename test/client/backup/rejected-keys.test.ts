@@ -66,7 +66,7 @@ suite('rejected blocks', ({ test, before, after }) => {
     )
     const output = await run(side, 'import - --replace --json', lines, 6)
     expect.match(output, '"readCount":2,"writtenCount":2,"keptCount":0,"expiredCount":0')
-    expect.match(output, '"refusedCount":4')
+    expect.match(output, '"rejectedCount":4')
     expect.match(output, 'not taken: "b" of database 1: its last id')
     expect.match(output, 'not taken: "d" of database 1: the id 2-0 is not above')
     expect.equal(await side.redis.pipeline(['KEYS *', 'GET cut']), ['["a", "c", "cut"]', '"older"'])

@@ -96,7 +96,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
   async counts(db) {
     equal([await db.incr('count'), await db.incr('count', -3), await db.get('count')], [1, -2, '-2'])
     equal(await db.incr('count', 2n ** 62n), 2n ** 62n - 2n)
-    await rejects(db.incr('count'), 'answer_lost', /bigint/, 'committed')
+    await rejects(db.incr('count'), 'result_lost', /bigint/, 'committed')
     await rejects(db.incr('count', 2n ** 63n - 1n), 'operation_invalid')
     await db.set('count', 'text')
     await rejects(db.incr('count'), 'operation_invalid', /^cannot add to "count": .*integer/)

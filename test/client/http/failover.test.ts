@@ -108,7 +108,7 @@ suite('a write of the client', ({ test }) => {
 
   test('is not treated as successful because some other server says 200', async () => {
     await withFakeNodes(1, [reply(200, '<html>')], async (urls) => {
-      expect.is(await outcomeOf(new Client({ urls })), 'unexpected_answer unknown')
+      expect.is(await outcomeOf(new Client({ urls })), 'unexpected_response unknown')
     })
   })
 })

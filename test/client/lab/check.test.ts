@@ -11,8 +11,8 @@ suite('the history verifier of the lab', ({ test }) => {
     ['acknowledged', 'v', NONE],
     ['acknowledged', undefined, { ...NONE, lost: 1 }],
     ['acknowledged', 'other', { ...NONE, lost: 1 }],
-    ['refused', undefined, NONE],
-    ['refused', 'v', { ...NONE, phantom: 1 }],
+    ['rejected', undefined, NONE],
+    ['rejected', 'v', { ...NONE, phantom: 1 }],
     ['unknown', undefined, NONE],
     ['unknown', 'v', NONE]
   ] as const
@@ -105,15 +105,15 @@ suite('the check of the lab', ({ test }) => {
     stage.cluster.write = (node, key, value) => {
       if (node !== 'b') return write(node, key, value)
       held.push(() => write(node, key, value))
-      return 'refused'
+      return 'rejected'
     }
     await stage.clock.advance(3 * SETTLE_MS)
     stage.states['b'] = 'running'
     stage.cluster.write = write
     await stage.clock.advance(SETTLE_MS / 2)
     for (const apply of held) apply()
-    const { refused, violations } = await stage.finish()
-    expect.equal([refused, violations], [200, { ...NONE, phantom: 200 }])
+    const { rejected, violations } = await stage.finish()
+    expect.equal([rejected, violations], [200, { ...NONE, phantom: 200 }])
     expect.is(stage.longestMs, 0, 'a client of the node that is cut off does not count for the pause')
   })
 

@@ -23,7 +23,7 @@ class Stage {
 
   constructor(...names: string[]) {
     const send = (name: string, message: ToNode): void => {
-      if (message.lab === 'answer') this.#answer = structuredClone(message.answer)
+      if (message.lab === 'response') this.#answer = structuredClone(message.answer)
       else if (message.lab === 'cut') this.#done.push(`${name} ${message.isCut ? 'cut' : 'reconnected'}`)
     }
     this.supervisor = new Supervisor(
@@ -268,7 +268,7 @@ suite('the lab', ({ test }) => {
     stage.fault('cut', 'b')
     await stage.clock.advance(1000)
     stage.fault('cut', 'c', 2000)
-    stage.cluster.write = () => 'refused'
+    stage.cluster.write = () => 'rejected'
     await stage.clock.advance(2000)
     stage.cluster.write = write
     await stage.clock.advance(UNWATCHED_MS_MAX - 3000)

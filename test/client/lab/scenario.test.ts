@@ -4,7 +4,7 @@ import type { Scenario } from '../../../sim/scenario/index.js'
 import { Prng } from '../../../src/base/index.js'
 import { FAULT_KINDS } from '../../../src/client/lab/index.js'
 import type { Fault, FaultKind, Layout } from '../../../src/client/lab/index.js'
-import { scenarioProblem, scenarioYaml } from '../../../src/client/lab/scenario.js'
+import { scenarioError, scenarioYaml } from '../../../src/client/lab/scenario.js'
 import { expect, suite } from '../../harness.js'
 
 /** The number of random fault sequences. `LAB_SEEDS=100` runs more. */
@@ -106,9 +106,9 @@ suite('the scenario of the lab', ({ test }) => {
   test('is rejected for more nodes than the simulator has', () => {
     const layoutOf = (count: number): Layout => ({ names: named(count), partitions: 4, groups: undefined, replicas: 3 })
     const faults = [fault('kill', 'n1', 0, null)]
-    expect.is(scenarioProblem(layoutOf(16), faults), undefined)
+    expect.is(scenarioError(layoutOf(16), faults), undefined)
     expect.is(read(scenarioYaml(layoutOf(16), faults, 0)).replicas, 3)
-    expect.match(scenarioProblem(layoutOf(17), faults) ?? '', 'at most 16')
+    expect.match(scenarioError(layoutOf(17), faults) ?? '', 'at most 16')
     expect.ok('problems' in readScenario(scenarioYaml(layoutOf(17), faults, 0), 'lab.yaml'))
   })
 

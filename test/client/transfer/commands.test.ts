@@ -60,7 +60,7 @@ suite('import and export', ({ test, before, after }) => {
     )
     expect.is(err, 'not taken: line 3: it is not JSON\n')
     expect.is((await run('get text:0', 0)).out, '')
-    expect.match((await run('import - --replace --json', 6, lines)).out, /"writtenCount":1,.*"refused":\[{"line":3,/)
+    expect.match((await run('import - --replace --json', 6, lines)).out, /"writtenCount":1,.*"rejected":\[{"line":3,/)
     expect.is((await run('get text:0', 0)).out, 'new')
   })
 

@@ -7,9 +7,9 @@ suite('the first-listed node', ({ test }) => {
   test('proposes a cluster id to every named node that connects, after it has stored that id', () => {
     const node = new TestNode(setupOf(1))
     expect.equal(node.effects, [])
-    expect.equal(node.hello(2), ['persist', 'found-propose Node2Disk1', 'wake 1000'])
+    expect.equal(node.hello(2), ['persist', 'bootstrap-propose Node2Disk1', 'wake 1000'])
     expect.equal(node.state.record, { ...NO_PROMISES, proposed: X })
-    expect.equal(node.hello(3), ['persist', 'found-propose Node3Disk1', 'wake 1000'])
+    expect.equal(node.hello(3), ['persist', 'bootstrap-propose Node3Disk1', 'wake 1000'])
   })
 
   test('does not propose to nodes that are not named', () => {
@@ -24,7 +24,7 @@ suite('the first-listed node', ({ test }) => {
     node.hello(2)
     node.hello(3)
     expect.equal(node.acceptance(2, X), ['wake 1000'])
-    expect.equal(node.acceptance(3, X), ['found', 'offer-map Node2Disk1', 'offer-map Node3Disk1'])
+    expect.equal(node.acceptance(3, X), ['bootstrap', 'offer-map Node2Disk1', 'offer-map Node3Disk1'])
     expect.equal(
       node.foundedMap?.members.map(({ peer }) => peer),
       [peerOf(1), peerOf(2), peerOf(3)]
@@ -44,12 +44,12 @@ suite('the first-listed node', ({ test }) => {
     )
     expect.equal(node.step({ kind: 'tick' }, 1000), [
       'persist',
-      'found-propose Node3Disk1',
+      'bootstrap-propose Node3Disk1',
       `wake ${500 + FOUNDING_GRACE_MS}`
     ])
     expect.equal(node.step({ kind: 'tick' }, 500 + FOUNDING_GRACE_MS - 1), ['wake 2000'])
     expect.equal(node.step({ kind: 'tick' }, 500 + FOUNDING_GRACE_MS), [
-      'found',
+      'bootstrap',
       'offer-map Node4Disk1',
       'offer-map Node2Disk1'
     ])
@@ -60,7 +60,11 @@ suite('the first-listed node', ({ test }) => {
     const node = new TestNode(setupOf(1))
     for (const number of [2, 3]) node.hello(number)
     node.acceptance(3, X)
-    expect.equal(node.step({ kind: 'tick' }, PROPOSAL_RETRY_MS), ['persist', 'found-propose Node2Disk1', 'wake 2000'])
+    expect.equal(node.step({ kind: 'tick' }, PROPOSAL_RETRY_MS), [
+      'persist',
+      'bootstrap-propose Node2Disk1',
+      'wake 2000'
+    ])
     expect.equal(node.step({ kind: 'tick' }, PROPOSAL_RETRY_MS + 1), ['wake 2000'])
   })
 
@@ -100,7 +104,7 @@ suite('the first-listed node', ({ test }) => {
 
   for (const [what, hear, isPromise] of [
     ['a handshake of a member', (node: TestNode) => node.hello(3, X), false],
-    ['a rejection for an id accepted before', (node: TestNode) => node.refusal(3, 'founding_refused', X), true],
+    ['a rejection for an id accepted before', (node: TestNode) => node.refusal(3, 'bootstrap_rejected', X), true],
     ['an acceptance of another id', (node: TestNode) => node.acceptance(3, X), false]
   ] as const) {
     test(`needs all other nodes, even after a restart, once it learns of another cluster through ${what}`, () => {
@@ -110,7 +114,7 @@ suite('the first-listed node', ({ test }) => {
         expect.equal(hear(node), [
           'persist',
           'map-request Node3Disk1',
-          ...(proposed && isPromise ? ['found-propose Node3Disk1'] : [])
+          ...(proposed && isPromise ? ['bootstrap-propose Node3Disk1'] : [])
         ])
         expect.equal(node.state.record, { proposed: proposed ? Y : undefined, accepted: undefined, contender: X })
         const again = new TestNode(setupOf(1, { wipes: 1, freshClusterId: Y }), { record: node.state.record })
@@ -123,7 +127,7 @@ suite('the first-listed node', ({ test }) => {
             describeFounding(each.setup, each.state),
             /needs all 3 other nodes, since another cluster, 1.*, was proposed earlier .*; accepted so far: 2, missing: node3/
           )
-          expect.ok(each.acceptance(3, Y).includes('found'))
+          expect.ok(each.acceptance(3, Y).includes('bootstrap'))
         }
       }
     })
@@ -133,13 +137,13 @@ suite('the first-listed node', ({ test }) => {
     const node = new TestNode(setupOf(1, { wipes: 1, freshClusterId: Y }))
     const supersedes = (): unknown[] =>
       node.effects.flatMap((effect) =>
-        effect.kind === 'send' && effect.message.kind === 'found-propose' ? effect.message.supersedes : []
+        effect.kind === 'send' && effect.message.kind === 'bootstrap-propose' ? effect.message.supersedes : []
       )
     node.hello(3)
     expect.equal(supersedes(), [undefined])
-    node.refusal(3, 'founding_refused', X)
+    node.refusal(3, 'bootstrap_rejected', X)
     expect.equal(supersedes(), [X])
-    node.refusal(3, 'founding_refused', X)
+    node.refusal(3, 'bootstrap_rejected', X)
     expect.equal(supersedes(), [], 'a member would reject that again and again')
     node.step({ kind: 'tick' }, 10_000)
     expect.equal(supersedes(), [X])
@@ -177,8 +181,8 @@ suite('the first-listed node', ({ test }) => {
     const node = new TestNode(setupOf(1))
     node.hello(2)
     expect.equal(node.refusal(2, 'configuration_differs'), [])
-    expect.equal(node.refusal(2, 'founding_refused'), [])
-    expect.equal(node.refusal(9, 'founding_refused', Y, { name: nodeName(9) }), [])
+    expect.equal(node.refusal(2, 'bootstrap_rejected'), [])
+    expect.equal(node.refusal(9, 'bootstrap_rejected', Y, { name: nodeName(9) }), [])
     expect.is(node.phase, 'proposing')
   })
 
@@ -190,7 +194,7 @@ suite('the first-listed node', ({ test }) => {
 
   test('bootstraps the cluster at once if it is the only node in the configuration', () => {
     const node = new TestNode(setupOf(1, { count: 1, replicaSets: undefined }))
-    expect.equal(inShort(node.effects), ['found'])
+    expect.equal(inShort(node.effects), ['bootstrap'])
   })
 
   test('reports which nodes it waits for', () => {

@@ -9,7 +9,7 @@ import {
   type FoundingSetup,
   type FoundingState
 } from '../../../src/core/cluster-map/index.js'
-import type { ClusterMap, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, RejectionCode } from '../../../protocols/cluster/index.js'
 import { NO_PROMISES, clusterIdOf, inShort, nodeName, peerOf, setupOf } from './harness.js'
 
 export const X = clusterIdOf(1)
@@ -69,8 +69,8 @@ export class TestNode {
     return this.step({ kind: 'acceptance', peer: peerOf(number), name: nodeName(number), clusterId, ...more }, nowMs)
   }
 
-  refusal(number: number, code: RefusalCode, clusterId?: ClusterId, more: { name?: NodeName } = {}): string[] {
-    return this.step({ kind: 'refusal', peer: peerOf(number), name: nodeName(number), code, clusterId, ...more })
+  refusal(number: number, code: RejectionCode, clusterId?: ClusterId, more: { name?: NodeName } = {}): string[] {
+    return this.step({ kind: 'rejection', peer: peerOf(number), name: nodeName(number), code, clusterId, ...more })
   }
 
   map(map: ClusterMap): string[] {
@@ -87,8 +87,8 @@ export class TestNode {
   }
 
   get foundedMap(): ClusterMap | undefined {
-    const effect = this.effects.find((each) => each.kind === 'found')
-    return effect?.kind === 'found' ? effect.map : undefined
+    const effect = this.effects.find((each) => each.kind === 'bootstrap')
+    return effect?.kind === 'bootstrap' ? effect.map : undefined
   }
 }
 

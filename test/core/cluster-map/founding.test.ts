@@ -6,9 +6,9 @@ import { NO_PROMISES, inShort, nodeName, setupOf } from './harness.js'
 suite('a named node', ({ test }) => {
   test('stores a proposed cluster id before accepting it, and accepts the same id again', () => {
     const node = new TestNode(setupOf(2))
-    expect.equal(node.proposal(X), ['persist', 'found-accept Node1Disk1'])
+    expect.equal(node.proposal(X), ['persist', 'bootstrap-accept Node1Disk1'])
     expect.is(node.state.record.accepted, X)
-    expect.equal(node.proposal(X), ['persist', 'found-accept Node1Disk1'])
+    expect.equal(node.proposal(X), ['persist', 'bootstrap-accept Node1Disk1'])
   })
 
   test('rejects a second cluster id and names the accepted one, unless the proposal replaces the accepted id', () => {
@@ -16,11 +16,11 @@ suite('a named node', ({ test }) => {
     node.proposal(X)
     const again = new TestNode(setupOf(2), { record: node.state.record })
     for (const each of [node, again]) {
-      expect.equal(each.proposal(Y), ['refuse founding_refused'])
+      expect.equal(each.proposal(Y), ['refuse bootstrap_rejected'])
       expect.is(each.reason, `this node accepted cluster ${X} before`)
       expect.is(each.state.record.accepted, X)
-      expect.equal(each.proposal(Y, { supersedes: Y }), ['refuse founding_refused'])
-      expect.equal(each.proposal(Y, { supersedes: X }), ['persist', 'found-accept Node1Disk1'])
+      expect.equal(each.proposal(Y, { supersedes: Y }), ['refuse bootstrap_rejected'])
+      expect.equal(each.proposal(Y, { supersedes: X }), ['persist', 'bootstrap-accept Node1Disk1'])
       expect.equal(each.state.record, { proposed: undefined, accepted: Y, contender: X })
       expect.equal(each.map(mapOf(X)), ['refuse foreign_cluster'])
     }
@@ -30,18 +30,18 @@ suite('a named node', ({ test }) => {
     const late = new TestNode(setupOf(1), { record: { proposed: X }, clusterId: Y })
     expect.equal(
       [late.acceptance(2, X), late.refusal(2, 'foreign_cluster', X), late.acceptance(2, Y)],
-      [['refuse founding_withdrawn'], ['refuse founding_withdrawn'], ['offer-map Node2Disk1']]
+      [['refuse bootstrap_withdrawn'], ['refuse bootstrap_withdrawn'], ['offer-map Node2Disk1']]
     )
     const node = new TestNode(setupOf(2), { record: { accepted: X } })
     expect.equal(
       [
-        node.refusal(3, 'founding_withdrawn', X),
-        node.refusal(1, 'founding_withdrawn', Y),
-        node.refusal(1, 'founding_refused', X)
+        node.refusal(3, 'bootstrap_withdrawn', X),
+        node.refusal(1, 'bootstrap_withdrawn', Y),
+        node.refusal(1, 'bootstrap_rejected', X)
       ],
       [[], [], []]
     )
-    expect.equal(node.refusal(1, 'founding_withdrawn', X), ['persist', 'map-request Node1Disk1'])
+    expect.equal(node.refusal(1, 'bootstrap_withdrawn', X), ['persist', 'map-request Node1Disk1'])
     expect.equal([node.phase, node.state.record], ['waiting', NO_PROMISES])
   })
 
@@ -56,7 +56,7 @@ suite('a named node', ({ test }) => {
 
   test('accepts proposals only from the first-listed node', () => {
     const node = new TestNode(setupOf(2))
-    expect.equal(node.proposal(X, { name: nodeName(3) }), ['refuse founding_refused'])
+    expect.equal(node.proposal(X, { name: nodeName(3) }), ['refuse bootstrap_rejected'])
     expect.match(node.reason, /only node1/)
   })
 
@@ -110,7 +110,7 @@ suite('a named node', ({ test }) => {
   test('ignores acceptances, other rejections and timers', () => {
     const node = new TestNode(setupOf(2))
     expect.equal(
-      [node.acceptance(3, X), node.refusal(3, 'founding_refused', X), node.step({ kind: 'tick' }, 1e6)],
+      [node.acceptance(3, X), node.refusal(3, 'bootstrap_rejected', X), node.step({ kind: 'tick' }, 1e6)],
       [[], [], []]
     )
     expect.is(node.phase, 'waiting')
@@ -145,7 +145,7 @@ suite('a member', ({ test }) => {
   test('rejects every proposal and names its cluster, even for the same id: a bootstrap member that still proposes has lost its disk', () => {
     const node = new TestNode(setupOf(2), { clusterId: X })
     for (const id of [X, Y]) {
-      expect.equal(node.proposal(id), ['refuse founding_refused'])
+      expect.equal(node.proposal(id), ['refuse bootstrap_rejected'])
       expect.is(node.reason, `this node belongs to cluster ${X}`)
     }
   })
@@ -165,7 +165,7 @@ suite('a lone node', ({ test }) => {
 
   test('bootstraps its cluster at once, and holds all partitions', () => {
     const node = new TestNode(lone)
-    expect.equal(inShort(node.effects), ['found'])
+    expect.equal(inShort(node.effects), ['bootstrap'])
     expect.equal(node.foundedMap?.systemVoters, [1])
     expect.ok(node.foundedMap?.partitions.every(({ replicas }) => replicas.length === 1 && replicas[0] === 1))
     expect.is(node.foundedMap?.partitions.length, 16)
@@ -190,7 +190,7 @@ suite('a joining node', ({ test }) => {
     const node = new TestNode(joiner)
     expect.equal(node.effects, [])
     expect.equal(node.hello(2), [])
-    expect.equal(node.proposal(X), ['refuse founding_refused'])
+    expect.equal(node.proposal(X), ['refuse bootstrap_rejected'])
     expect.equal(node.hello(2, X), ['map-request Node2Disk1'])
     expect.equal(node.map(mapOf(X)), ['adopt'])
   })

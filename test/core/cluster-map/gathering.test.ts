@@ -12,7 +12,7 @@ class Node {
   constructor(setup: FoundingSetup, record = NO_PROMISES) {
     this.setup = setup
     this.state = startFounding(setup, { record, clusterId: undefined }, 0).state
-    this.step({ kind: 'obstacle', obstacle: '' })
+    this.step({ kind: 'blocker', blocker: '' })
   }
 
   get waiting(): string {
@@ -52,7 +52,7 @@ suite('a node that expects others', ({ test }) => {
 
   test('does not bootstrap while a bootstrap peer has a blocker, even if the others are enough', () => {
     const nodes = [1, 2, 3].map((number) => new Node(expectingSetup(number, 2)))
-    nodes[2]!.step({ kind: 'obstacle', obstacle: 'not tried' })
+    nodes[2]!.step({ kind: 'blocker', blocker: 'not tried' })
     talk(nodes)
     expect.match(nodes[0]!.waiting, 'none missing; node3 says: not tried')
   })
@@ -73,7 +73,7 @@ suite('a node that expects others', ({ test }) => {
     const { setup, state } = promised()
     const clusterId = state.record.accepted
     const named = new Node(setupOf(2), state.record)
-    named.step({ kind: 'refusal', peer: peerOf(1, 1), name: nodeName(1), code: 'founding_withdrawn', clusterId })
+    named.step({ kind: 'rejection', peer: peerOf(1, 1), name: nodeName(1), code: 'bootstrap_withdrawn', clusterId })
     const again = new Node(setup, named.state.record)
     const others = [3, 4].map((number) => new Node(expectingSetup(number, 2)))
     talk(others, () => others[1]!.state.record.promised !== undefined)

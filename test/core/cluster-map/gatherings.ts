@@ -81,7 +81,7 @@ export function gatherings({
     gatherers.of({ number, wipes, state: stepFounding(setup({ number, wipes }), state, input, 0).state })
   const started = (number: number, wipes: number, record: FoundingRecord): Gatherer => {
     const { state } = startFounding(setup({ number, wipes }), { record, clusterId: undefined }, 0)
-    return after({ number, wipes, state }, { kind: 'obstacle', obstacle: '' })
+    return after({ number, wipes, state }, { kind: 'blocker', blocker: '' })
   }
   const told: Status[] = []
   const statusOf = (node: Gatherer): Status | undefined => {

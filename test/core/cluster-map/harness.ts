@@ -45,7 +45,7 @@ export function setupOf(
   }
 }
 
-/** Short names of the effects in their order: `persist`, `found-propose Node2Disk1`, `found` … */
+/** Short names of the effects in their order: `persist`, `bootstrap-propose Node2Disk1`, `bootstrap` … */
 export function inShort(effects: readonly FoundingEffect[]): string[] {
   return effects.map((effect) => {
     switch (effect.kind) {

@@ -25,7 +25,7 @@ import {
 } from '../../../src/core/cluster-map/index.js'
 import {
   MAP_MEMBER_COUNT_MAX,
-  clusterMapProblem,
+  validateClusterMap,
   type ClusterMap,
   type MapCommand
 } from '../../../protocols/cluster/index.js'
@@ -177,7 +177,7 @@ suite('map commands', ({ test }) => {
     let grown = map
     for (let number = 4; number <= MAP_MEMBER_COUNT_MAX; number++) grown = applyMapCommand(grown, admit(number)).map
     expect.is(grown.members.length, MAP_MEMBER_COUNT_MAX)
-    expect.is(clusterMapProblem(grown), undefined)
+    expect.is(validateClusterMap(grown), undefined)
     expect.match(refusal(applyMapCommand(grown, admit(600)).outcome), /512 members/)
     expect.is(applyMapCommand(grown, bind(2)).outcome, 'changed')
   })
@@ -190,7 +190,7 @@ suite('map commands', ({ test }) => {
         const command = (random.chance(1, 2) ? bind : admit)(random.between(1, 8), peerOf(random.between(1, 8)))
         const { map: next, outcome } = applyMapCommand(current, command)
         expect.is(next.epoch - current.epoch, outcome === 'changed' ? 1 : 0, `seed ${seed}`)
-        expect.is(clusterMapProblem(next), undefined, `seed ${seed}`)
+        expect.is(validateClusterMap(next), undefined, `seed ${seed}`)
         expect.is.not(applyMapCommand(next, command).outcome, 'changed', `seed ${seed}`)
         for (const member of current.members) {
           const kept = memberById(next, member.id)
@@ -499,7 +499,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     const named = applyMapCommand(map, { kind: 'admit', name: toNodeName('node4.was-4'), peer: peerOf(5) }).map
     const lost = applyMapCommand(named, { kind: 'lose', member: member(4) }).map
     const succeeded = applyMapCommand(lost, admit(4, peerOf(6))).map
-    expect.is(clusterMapProblem(succeeded), undefined)
+    expect.is(validateClusterMap(succeeded), undefined)
     expect.equal(
       [
         memberByName(succeeded, nodeName(4))?.id,
@@ -582,7 +582,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
         ])
         const { map: next, outcome } = applyMapCommand(current, command)
         const about = `seed ${seed}, ${JSON.stringify(command)}`
-        expect.is(clusterMapProblem(next), undefined, about)
+        expect.is(validateClusterMap(next), undefined, about)
         expect.is.not(applyMapCommand(next, command).outcome, 'changed', about)
         if (command.kind === 'recover' && outcome === 'changed') expect.ok(next.epoch > current.epoch + 1e6, about)
         else expect.is(next.epoch - current.epoch, outcome === 'changed' ? 1 : 0, about)

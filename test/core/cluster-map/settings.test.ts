@@ -67,7 +67,7 @@ suite('the record of requests for settings', ({ test }) => {
   test('stays within its limit, and keeps the request that the cluster follows', () => {
     let map = founded
     for (let round = 0; round < 40; round++) map = withWaiting(map, round % 2 === 0 ? edit(4, 2) : edit(2, 4))
-    expect.equal([map.requests?.length, followedRequest(map.requests ?? [], 'partitions')?.source], [17, 'founding'])
+    expect.equal([map.requests?.length, followedRequest(map.requests ?? [], 'partitions')?.source], [17, 'bootstrap'])
   })
 
   test('shortens long lists of groups, and still tells them apart', () => {

@@ -133,9 +133,9 @@ export function rulesOf(faults: Faults): Rules {
         case 'persist':
           record = effect.record
           break
-        case 'found':
+        case 'bootstrap':
         case 'adopt':
-          if (effect.kind === 'found') founded = effect.map
+          if (effect.kind === 'bootstrap') founded = effect.map
           clusterId = effect.map.clusterId
           // Sent to all nodes, requested or not.
           sent.push({ to: 'all', input: { kind: 'map', ...sender, map: effect.map } })
@@ -143,7 +143,7 @@ export function rulesOf(faults: Faults): Rules {
           break
         case 'send': {
           const { message, peer: to } = effect
-          if (message.kind === 'found-propose')
+          if (message.kind === 'bootstrap-propose')
             sent.push({
               to,
               input: {
@@ -154,10 +154,10 @@ export function rulesOf(faults: Faults): Rules {
                 supersedes: message.supersedes
               }
             })
-          else if (message.kind === 'found-accept')
+          else if (message.kind === 'bootstrap-accept')
             sent.push({ to, input: { kind: 'acceptance', ...sender, clusterId: message.clusterId } })
           else if (message.kind === 'refuse')
-            sent.push({ to, input: { kind: 'refusal', ...sender, code: message.code, clusterId: message.clusterId } })
+            sent.push({ to, input: { kind: 'rejection', ...sender, code: message.code, clusterId: message.clusterId } })
           break
         }
         case 'announce': // only with `expect`

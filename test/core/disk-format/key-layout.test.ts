@@ -47,7 +47,7 @@ const LAST = toPartitionId(PARTITION_ID_MAX)
 const GOLDEN: ReadonlyArray<readonly [name: string, key: Buffer, hex: string]> = [
   ['node', nodeKey(), '01'],
   ['batch', batchKey(), '02'],
-  ['founding', foundingKey(), '03'],
+  ['bootstrap', foundingKey(), '03'],
   ['map', mapKey(), '04'],
   ['system-map', systemMapKey(), '06'],
   ['sides', sidesKey(), '07'],

@@ -79,7 +79,7 @@ const NODE = {
   promiseMs: 300,
   lineage: { length: 2, marks: [5, 6] },
   unrecognisedSince: toBatchNumber(0),
-  isNewcomer: true
+  isJoining: true
 }
 const KNOWN_PEER = {
   name: toNodeName('node2'),

@@ -136,7 +136,7 @@ suite('a block', ({ test }) => {
     expect.equal(replica.write(block, 10), counts(1, 1))
     replica.apply([{ op: 'delete', key: key('a') }], 10)
     expect.equal(replica.write(block, 2 * BLOCK_DEADLINE_MS_MAX), counts(1, 1))
-    expect.equal(replica.write({ ...block, mode: 'keep' }), { kind: 'refused', reason: 'idempotency_key_reused' })
+    expect.equal(replica.write({ ...block, mode: 'keep' }), { kind: 'rejected', reason: 'idempotency_key_reused' })
     expect.equal(replica.write(block, 1e6), { kind: 'untimely', timeMs: 1e6 })
     expect.equal(replica.contents, [])
   })
@@ -144,7 +144,7 @@ suite('a block', ({ test }) => {
   test('leaves half of the budget for idempotency keys to clients', () => {
     const replica = new Replica(100)
     expect.is(replica.write(blockOf([saved('a', '1')]))?.kind, 'block')
-    expect.is(replica.write(blockOf([saved('a', '1')], { slot: key('slot 2') }))?.kind, 'refused')
+    expect.is(replica.write(blockOf([saved('a', '1')], { slot: key('slot 2') }))?.kind, 'rejected')
     expect.is(replica.write(blockOf([saved('a', '1')], { sequence: 2 }))?.kind, 'block')
   })
 

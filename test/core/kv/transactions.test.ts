@@ -149,7 +149,7 @@ suite('a transaction', ({ test }) => {
   test('reads at most 4 MiB', () => {
     const store = new Store()
     store.run([set('a', 'x'.repeat(1 << 20))])
-    expect.is(store.run(Array.from({ length: 5 }, () => get('a'))), 'invalid 4 answer_too_large')
+    expect.is(store.run(Array.from({ length: 5 }, () => get('a'))), 'invalid 4 result_too_large')
   })
 
   test('changes the expiry of at most 4 MiB of values, because these are written again', () => {
@@ -157,7 +157,7 @@ suite('a transaction', ({ test }) => {
     const names = [...'abcde']
     for (const name of names) store.run([set(name, 'x'.repeat(1 << 20))])
     const expire = (name: string): Operation => ({ op: 'expire', key: key(name), expiry: after(9) })
-    expect.is(store.run(names.map(expire)), 'invalid 4 answer_too_large')
+    expect.is(store.run(names.map(expire)), 'invalid 4 result_too_large')
     expect.match(store.run([...[...'aabcd'].map(expire), { op: 'persist', key: key('e') }, get('a')]), /^r5: /)
   })
 
@@ -247,10 +247,10 @@ suite('a transaction', ({ test }) => {
       store.run([add('n', by)], { idempotencyKey: key(name), timeMs })
     expect.equal(
       [run('a', 1000), run('b', 2000), run('c', 3000)],
-      ['r1: add 1', 'r2: add 2', 'refused idempotency_full']
+      ['r1: add 1', 'r2: add 2', 'rejected idempotency_full']
     )
     store.removeAll()
-    expect.equal([run('a', 600_999), run('a', 600_999, 2n)], ['r1: add 1', 'refused idempotency_key_reused'])
+    expect.equal([run('a', 600_999), run('a', 600_999, 2n)], ['r1: add 1', 'rejected idempotency_key_reused'])
     store.apply({ timeMs: 601_000 })
     store.removeAll()
     expect.equal([run('b', 0), run('a', 0)], ['r2: add 2', 'r3: add 3'])
@@ -270,9 +270,9 @@ suite('an idempotency slot', ({ test }) => {
     const store = new Store()
     expect.equal(
       [1, 1, 3, 2, 1, 3].map((sequence) => inSlot(store, sequence)),
-      ['r1: add 1', 'r1: add 1', 'r2: add 2', 'refused superseded', 'refused superseded', 'r2: add 2']
+      ['r1: add 1', 'r1: add 1', 'r2: add 2', 'rejected superseded', 'rejected superseded', 'r2: add 2']
     )
-    expect.is(inSlot(store, 3, 0, add('n', 2n)), 'refused idempotency_key_reused')
+    expect.is(inSlot(store, 3, 0, add('n', 2n)), 'rejected idempotency_key_reused')
   })
 
   test('is distinct from the idempotency key of the same bytes', () => {
@@ -302,7 +302,7 @@ suite('an idempotency slot', ({ test }) => {
     store.run([set('large', 'x'.repeat(100))])
     expect.equal(
       [inSlot(store, 1), inSlot(store, 1, 0, add('n', 1n), 'other'), inSlot(store, 2), inSlot(store, 2)],
-      ['r2: add 1', 'refused idempotency_full', 'r3: add 2', 'r3: add 2']
+      ['r2: add 1', 'rejected idempotency_full', 'r3: add 2', 'r3: add 2']
     )
     const read = (): string =>
       store.run([add('n', 1n), get('large')], { idempotencyKey: key('s'), idempotencySequence: 3 })

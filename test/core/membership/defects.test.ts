@@ -20,7 +20,7 @@ suite('membership: defects of other implementations', ({ test }) => {
       promiseMs: 0,
       lineage: noLineage,
       unrecognisedSince: undefined,
-      isNewcomer: false
+      isJoining: false
     })
     expect.is(loadBoot([{ key: nodeKey(), value }]).generation, 42)
     for (let place = 0; place < value.length; place++) {

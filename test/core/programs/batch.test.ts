@@ -18,7 +18,7 @@ const programOf = (lines: readonly string[]): Program => ({
     isTransaction: false,
     checks: [],
     tag: undefined,
-    answers: []
+    originReplies: []
   }))
 })
 

@@ -39,7 +39,7 @@ export class Records implements Source {
   /** Runs a command as a program of its own. @returns its reply in RESP */
   ask([name = '', ...args]: Words, protocol: Protocol = 2): string {
     const commands = [[name.toLowerCase(), ...args]]
-    const steps = [{ commands, isTransaction: false, checks: [], tag: undefined, answers: [] }]
+    const steps = [{ commands, isTransaction: false, checks: [], tag: undefined, originReplies: [] }]
     const program = { bucket: toBucket(0), database: this.database, protocol, steps, scripts: [] }
     let reply = ''
     this.run((keys) => {

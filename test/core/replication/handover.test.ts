@@ -21,7 +21,7 @@ suite('leadership transfer', ({ test }) => {
     expect.is(bench.group.transferLeadership(member(2), bench.nowMs), true)
     bench.take()
     expect.equal(bench.takeSent('timeout-now', 2), [timeoutNow(1)])
-    expect.equal(bench.group.propose('commands', new Uint8Array(1)), { kind: 'refused', reason: 'transferring' })
+    expect.equal(bench.group.propose('commands', new Uint8Array(1)), { kind: 'rejected', reason: 'transferring' })
   })
 
   test('the message is repeated with the heartbeats, and the leadership transfer is aborted after the minimum election timeout', () => {

@@ -347,10 +347,10 @@ suite('leading', ({ test }) => {
 
   test('proposals are rejected if too many bytes are uncommitted, or if the replica is not the leader', () => {
     const bench = new Bench({ tuning: { uncommittedBytesMax: 1000 } })
-    expect.equal(bench.group.propose('commands', new Uint8Array(1)), { kind: 'refused', reason: 'not_leader' })
+    expect.equal(bench.group.propose('commands', new Uint8Array(1)), { kind: 'rejected', reason: 'not_leader' })
     bench.leadReady()
     expect.is(bench.group.propose('commands', new Uint8Array(5000)).kind, 'accepted')
-    expect.equal(bench.group.propose('commands', new Uint8Array(1)), { kind: 'refused', reason: 'overloaded' })
+    expect.equal(bench.group.propose('commands', new Uint8Array(1)), { kind: 'rejected', reason: 'overloaded' })
     bench.take()
     bench.flush()
     bench.step(2, accepted(1, 2))

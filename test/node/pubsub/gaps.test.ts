@@ -115,7 +115,7 @@ suite('gaps in subscriptions', ({ test }) => {
         isTransaction: false,
         checks: [],
         tag: 'key',
-        answers: []
+        originReplies: []
       }
       const results: ProgramAnswer[] = []
       a.driver?.store.run(

@@ -24,7 +24,7 @@ suite('the background scrub', ({ test }) => {
     await world.run(25_000)
     expect.ok(integrityOf(world, 'a').ageMs < 15_000)
     world.start('c')
-    expect.ok(await world.until(() => world.node('c').driver?.status().integrity.refills === 1, 8000))
+    expect.ok(await world.until(() => world.node('c').driver?.status().integrity.resyncs === 1, 8000))
     await world.run(2000)
     expect.is(valueOn(world, 'c', 'x'), 'good')
   })

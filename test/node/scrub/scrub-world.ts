@@ -68,7 +68,7 @@ export async function scrub(
     expect.ok(await world.until(() => answer !== undefined, 2000))
     expect.ok(answer?.kind === 'scrub')
     watch?.(answer.members)
-    if (answer.members.every((member) => member.answer === 'absent' || member.progress?.leftCount === 0))
+    if (answer.members.every((member) => member.response === 'absent' || member.progress?.leftCount === 0))
       return answer.members
     if (run === undefined) meanwhile?.()
     run = answer.run

@@ -112,7 +112,7 @@ suite('limits', ({ test }) => {
     const slice = new TimeSlice()
     const done: string[] = []
     const work = (name: string) => (): void => {
-      done.push(`${name} ${slice.isShedding ? 'refused' : 'served'}`)
+      done.push(`${name} ${slice.isShedding ? 'rejected' : 'served'}`)
       const beganMs = performance.now()
       while (!slice.isShedding && performance.now() - beganMs < 10);
       slice.spend(beganMs)
@@ -128,7 +128,7 @@ suite('limits', ({ test }) => {
         .slice(0, 3)
         .includes('modest served')
     )
-    expect.ok(['greedy served', 'greedy refused', 'patient served'].every((line) => done.includes(line)))
+    expect.ok(['greedy served', 'greedy rejected', 'patient served'].every((line) => done.includes(line)))
   })
 })
 
@@ -148,7 +148,7 @@ suite('a client that has taken all of a budget', ({ test }) => {
     }))
 
   for (const [queue, target] of [
-    ['coordinator_questions', '/v1/cluster/plan?timeout='],
+    ['coordinator_requests', '/v1/cluster/plan?timeout='],
     ['http_streams', '/v1/cluster/map?after=1000&timeout=']
   ] as const) {
     test(`for ${queue} gets 429, while another token is served`, () =>
@@ -194,7 +194,7 @@ suite('a client that has taken all of a budget', ({ test }) => {
       )
       await until(
         'a response waits behind the watch',
-        () => limits.clientNamed('the token web').held[RESOURCES.answerBytes] === 80_000
+        () => limits.clientNamed('the token web').held[RESOURCES.responseBytes] === 80_000
       )
       const batch = (atomic: boolean, ...writes: object[]): Promise<string> =>
         send(
@@ -203,7 +203,7 @@ suite('a client that has taken all of a budget', ({ test }) => {
           JSON.stringify({ db: 1, atomic, operations: [...writes, { op: 'get', key: 'big' }] })
         )
       const add = { op: 'add', key: 'count', by: 1 }
-      expect.match(await batch(true, add), /^200 {"revision":\d+,"answerLost":true}/)
+      expect.match(await batch(true, add), /^200 {"revision":\d+,"resultLost":true}/)
       expect.match(await batch(false, add), /^504.*"outcome":"unknown"/)
       for (const atomic of [true, false]) expect.match(await batch(atomic), /^429.*"outcome":"unchanged"/)
       expect.is(await send('GET /v1/kv/count?db=1', web), '200 2')
@@ -217,14 +217,14 @@ suite('a client that has taken all of a budget', ({ test }) => {
       const transactions = [[add, read], [read], [add]].map((operations) => ({ db: 1, operations }))
       const lines = await send('POST /v1/transactions', web, JSON.stringify({ transactions }))
       for (const line of [
-        /"index":0,"revision":\d+,"answerLost"/,
+        /"index":0,"revision":\d+,"resultLost"/,
         /"index":1,"error":{"code":"overloaded"/,
         /"index":2,[^\n]*"results"/
       ])
         expect.match(lines, line)
       holder.close()
       for (const element of elements.slice(1)) {
-        await until('no response is held', () => limits.clientNamed('the token web').held[RESOURCES.answerBytes] === 0)
+        await until('no response is held', () => limits.clientNamed('the token web').held[RESOURCES.responseBytes] === 0)
         expect.ok((await command('LPOP', 'l')).includes(`["${element}"]`))
       }
     }))

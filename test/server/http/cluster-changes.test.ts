@@ -31,7 +31,7 @@ suite('leaving and staying, over HTTP', ({ test, before, after, beforeEach }) =>
 
   test('an error has its status and its reason', async () => {
     for (const [detail, status] of [
-      [{ code: 'change_refused', reason: 'too few are there' }, 409],
+      [{ code: 'change_rejected', reason: 'too few are there' }, 409],
       [{ code: 'change_unknown', reason: 'no response in time' }, 504],
       [{ code: 'member_unknown', name: 'node1' }, 404]
     ] as const) {

@@ -35,11 +35,11 @@ const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail
   read_timeout: { code: 'read_timeout', reason: 'deadline' },
   disk_full: { code: 'disk_full', reason: '1 byte is free' },
   member_unknown: { code: 'member_unknown', name: 'node9' },
-  change_refused: { code: 'change_refused', reason: 'it is the last member' },
+  change_rejected: { code: 'change_rejected', reason: 'it is the last member' },
   revocation_unconfirmed: { code: 'revocation_unconfirmed', reason: 'partition 3 has no master' },
   change_unknown: { code: 'change_unknown', reason: 'no coordinator' },
   storage_failed: { code: 'storage_failed', reason: 'checksum' },
-  origin_refused: { code: 'origin_refused', origin: 'http://evil.example' },
+  origin_rejected: { code: 'origin_rejected', origin: 'http://evil.example' },
   host_unknown: { code: 'host_unknown', host: 'evil.example' },
   internal: { code: 'internal', reason: 'a "bug" ä\r\n' }
 }

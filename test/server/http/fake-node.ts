@@ -152,7 +152,7 @@ export class FakeNode implements NodeApi {
 
   scrub(run: number | undefined, answer: (answer: ScrubAnswer) => void): void {
     if (this.mode.kind === 'fails') answer({ kind: 'failed', detail: this.mode.detail })
-    else answer({ kind: 'scrub', run: run ?? 1, members: [{ name: 'a', answer: 'silent' }] })
+    else answer({ kind: 'scrub', run: run ?? 1, members: [{ name: 'a', response: 'silent' }] })
   }
 
   cancelPlan({ timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
@@ -275,8 +275,8 @@ export class FakeNode implements NodeApi {
         requestsMax: 10,
         memoryBytes: undefined
       },
-      requests: { waiting: 0, answered: 0, failed: 0 },
-      remembered: { underWay: { requests: 0 }, perPeer: { connected: 0 }, peers: 1 },
+      requests: { waiting: 0, succeeded: 0, failed: 0 },
+      remembered: { inFlight: { requests: 0 }, perPeer: { connected: 0 }, peers: 1 },
       storage: {
         healthy: true,
         durableBatch: 1,
@@ -292,7 +292,7 @@ export class FakeNode implements NodeApi {
         dueBuckets: 0,
         readBytes: 0,
         differences: 0,
-        refills: 0,
+        resyncs: 0,
         rewritten: 0,
         found: 0,
         repaired: 0,
@@ -408,7 +408,7 @@ export class FakeNode implements NodeApi {
       answer(
         this.members().map((member) => ({
           ...member,
-          answer: 'given',
+          response: 'given',
           version: '0.1.0',
           ready: true,
           freeSpace: 'ample',

@@ -203,7 +203,7 @@ suite('the memory of large responses', ({ test }) => {
 
   test('is used for a limited time, which starts again whenever an earlier response has been read', () => {
     const connection = new Connections().open(new Socket())
-    const shared = { answers: new Budget(RESOURCES.answerBytes, 2), options: httpOptionsDefault }
+    const shared = { answers: new Budget(RESOURCES.responseBytes, 2), options: httpOptionsDefault }
     const client = new Client('one')
     shared.answers.take(client, 2)
     const [first, second] = [

@@ -20,7 +20,7 @@ class Planted implements Middleware {
     request.addHeaders('X-Planted', request.path)
     return request.header('authorization') === 'Bearer right'
       ? undefined
-      : { code: 'origin_refused', origin: 'nowhere' }
+      : { code: 'origin_rejected', origin: 'nowhere' }
   }
 
   onAnswer({ method, path, status, durationMs }: AnsweredRequest): void {
@@ -178,7 +178,7 @@ suite('the access log', ({ test }) => {
       expect.ok(lines.every((line) => !line.includes('secret')))
       expect.match(
         lines[0] ?? '',
-        /^http request \{"method":"POST","path":"\/set","who":"\(local\)","clientAddress":"127\.0\.0\.1","status":200,"bodyBytes":23,"answerBytes":\d+,"durationMs":[\d.]+\}$/
+        /^http request \{"method":"POST","path":"\/set","who":"\(local\)","clientAddress":"127\.0\.0\.1","status":200,"bodyBytes":23,"responseBytes":\d+,"durationMs":[\d.]+\}$/
       )
     }))
 
@@ -188,6 +188,6 @@ suite('the access log', ({ test }) => {
       const client = new RawClient(port).send(get('GET /get?key=a', RIGHT))
       const { headers } = await client.answer()
       client.close()
-      expect.match(lines[0] ?? '', `"answerBytes":${headers.get('content-length')},`)
+      expect.match(lines[0] ?? '', `"responseBytes":${headers.get('content-length')},`)
     }))
 })

@@ -261,7 +261,7 @@ suite('error statuses', ({ test }) => {
       export_gone: 410,
       wrong_type: 409,
       value_lost: 500,
-      origin_refused: 403,
+      origin_rejected: 403,
       host_unknown: 421,
       key_missing: 404,
       route_unknown: 404,
@@ -282,7 +282,7 @@ suite('error statuses', ({ test }) => {
       read_timeout: 504,
       disk_full: 507,
       member_unknown: 404,
-      change_refused: 409,
+      change_rejected: 409,
       change_unknown: 504,
       revocation_unconfirmed: 504
     }

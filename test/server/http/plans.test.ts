@@ -95,7 +95,7 @@ suite('scaling over HTTP', ({ test, before, after, beforeEach }) => {
   })
 
   test('a rejection has its status and the reason', async () => {
-    fixture.node.mode = { kind: 'fails', detail: { code: 'change_refused', reason: 'a plan runs already' } }
+    fixture.node.mode = { kind: 'fails', detail: { code: 'change_rejected', reason: 'a plan runs already' } }
     for (const [path, init] of [['scale?partitions=8'], ['cancel'], ['plan', {}]] as const) {
       const answer = await ask(path, init)
       expect.is(answer.status, 409)

@@ -11,7 +11,7 @@ const committed = (...results: OperationResult[]): TransactionAnswer => ({
   results,
   ageMsMax: 0
 })
-const answerLost: TransactionAnswer = { kind: 'committed', revision: toRevision(9), results: undefined, ageMsMax: 0 }
+const resultLost: TransactionAnswer = { kind: 'committed', revision: toRevision(9), results: undefined, ageMsMax: 0 }
 const valueAt = (revision: number): TransactionAnswer =>
   committed({ kind: 'value', value: bytes('v'), revision: toRevision(revision), expiresAtMs: 1234 })
 const batchOf = (body: object | string, headers = {}): RequestInit => ({
@@ -122,9 +122,9 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       ['/v1/kv/a', { method: 'DELETE' }],
       ['/v1/batch', batchOf({ operations: [{ op: 'add', key: 'a' }] })]
     ] as const) {
-      const { response, text } = await ask(path, init, answerLost)
+      const { response, text } = await ask(path, init, resultLost)
       expect.is(response.status, 200)
-      expect.match(text, '"revision":9,"answerLost":true}')
+      expect.match(text, '"revision":9,"resultLost":true}')
     }
   })
 
@@ -353,7 +353,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     const { transaction } = await ask(
       '/delete?key=a',
       { method: 'DELETE', headers: { 'idempotency-key': 'a, b' } },
-      answerLost
+      resultLost
     )
     expect.equal(transaction.idempotencyKey, bytes('a, b'))
   })

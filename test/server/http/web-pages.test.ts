@@ -70,7 +70,7 @@ suite('web pages', ({ test }) => {
         const { body } = await client
           .send(`GET /get?key=a HTTP/1.1\r\nHost: localhost\r\nSec-Fetch-Site: cross-site\r\n${header}\r\n\r\n`)
           .answer()
-        expect.is(errorOf(body).message, describeKvError({ code: 'origin_refused', origin: named }), header)
+        expect.is(errorOf(body).message, describeKvError({ code: 'origin_rejected', origin: named }), header)
         expect.ok(
           errorOf(body).message.startsWith(
             named === undefined ? 'web pages that hide their origin ' : `web pages of ${named} may not use this node`
@@ -230,7 +230,7 @@ suite('web pages', ({ test }) => {
     const request = { method: 'GET', path: '/get', header: (name: string) => headers[name] } as Parameters<
       WebPages['onRequest']
     >[0]
-    for (let count = 0; count < 50_000; count++) expect.is(pages.onRequest(request)?.code, 'origin_refused')
+    for (let count = 0; count < 50_000; count++) expect.is(pages.onRequest(request)?.code, 'origin_rejected')
   })
 
   test('of an app can be allowed, although its origin names no host', () =>

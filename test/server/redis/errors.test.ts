@@ -131,7 +131,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
         call.answer({ kind: 'committed', revision: 1, results: undefined, ageMsMax: 0 })
       }
       await converse(connect(), [
-        ['DEL a', /^-ANSWERLOST /],
+        ['DEL a', /^-REPLYLOST /],
         ['SET a 1', '+OK']
       ])
     }))

@@ -25,9 +25,9 @@ export function runAtOrigin(words: Words, context: Context): Reply {
   const [name] = words
   if (wordsBytes(words) > COMMAND_BYTES_MAX)
     return errorReply(`LIMIT in a script, '${name}' may have at most ${COMMAND_BYTES_MAX} bytes of arguments`)
-  const known = step.answers.find(({ command }) => isSameCommand(command, words))
+  const known = step.originReplies.find(({ command }) => isSameCommand(command, words))
   if (known === undefined) throw requestReply(words, context)
-  keys.work.spend(COST.command + COST.item * step.answers.length + COST.byte * known.reply.length)
+  keys.work.spend(COST.command + COST.item * step.originReplies.length + COST.byte * known.reply.length)
   const reply = decodeReply(known.reply)
   if (program.database === 0 || isError(reply)) return reply
   if (name === 'dbsize') return keys.countKeys()

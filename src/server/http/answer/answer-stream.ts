@@ -178,7 +178,7 @@ export class AnswerStream {
   #send(content: string | Buffer, onSent: () => void): void {
     const { response } = this.#exchange
     if (this.#exchange.settled) return
-    this.#exchange.answerBytes += content.length
+    this.#exchange.responseBytes += content.length
     this.#exchange.client.countBytes(content.length)
     // Without this, node:http would write at the next tick, and `writableLength` would not yet tell whether the client
     // keeps up.

@@ -115,7 +115,7 @@ export function endWithError(socket: Socket, { status, field, reason }: SocketEr
         client: shared.gate.limits.anonymousClient,
         clientAddress: socket.remoteAddress,
         status,
-        answerBytes: sizeBytes
+        responseBytes: sizeBytes
       })
     else unfinished.abandon(status)
     output.end(lastAnswer(status, body))

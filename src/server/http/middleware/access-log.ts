@@ -29,7 +29,7 @@ export class AccessLog implements Middleware {
     clientAddress,
     status,
     bodyBytes,
-    answerBytes,
+    responseBytes,
     durationMs
   }: AnsweredRequest): void {
     const fields = {
@@ -39,7 +39,7 @@ export class AccessLog implements Middleware {
       clientAddress,
       status,
       bodyBytes,
-      answerBytes,
+      responseBytes,
       durationMs: Math.round(durationMs * 1000) / 1000
     }
     if (client.name === ANONYMOUS.name || REFUSALS.has(status))

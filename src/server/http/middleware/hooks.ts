@@ -59,7 +59,7 @@ export interface AnsweredRequest extends RequestInfo {
   /** Bytes of the request's body, as far as it was read. */
   readonly bodyBytes: number
   /** Bytes of the response's body. */
-  readonly answerBytes: number
+  readonly responseBytes: number
   /** Milliseconds from the request to its response. */
   readonly durationMs: number
 }

@@ -1,7 +1,7 @@
 import type { RouteCounts } from '../../metrics/index.js'
 import type { AnsweredRequest, Middleware } from './hooks.js'
 
-const none = (): RouteCounts => ({ '2xx': 0, '4xx': 0, '5xx': 0, answerBytes: 0, totalMs: 0 })
+const none = (): RouteCounts => ({ '2xx': 0, '4xx': 0, '5xx': 0, responseBytes: 0, totalMs: 0 })
 
 /** Counts the responses of each route by the class of their status, for `/status` and `/metrics`. */
 export class RequestCounts implements Middleware {
@@ -13,12 +13,12 @@ export class RequestCounts implements Middleware {
     this.#byPath = new Map(Array.from(paths, (path) => [path, none()] as const))
   }
 
-  onAnswer({ path, status, answerBytes, durationMs }: AnsweredRequest): void {
+  onAnswer({ path, status, responseBytes, durationMs }: AnsweredRequest): void {
     const counts = this.#byPath.get(path) ?? this.#others
     if (status < 400) counts['2xx']++ // 304 is a success too
     else if (status < 500) counts['4xx']++
     else counts['5xx']++
-    counts.answerBytes += answerBytes
+    counts.responseBytes += responseBytes
     counts.totalMs += durationMs
   }
 

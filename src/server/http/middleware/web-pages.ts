@@ -90,7 +90,7 @@ export class WebPages implements Middleware {
     const referer = originOf(request.header('referer'))
     if (isFromOwnPage(request, host, origin) || (origin === undefined && this.#isAllowed(referer))) return undefined
     const from = origin ?? referer ?? 'null' // browsers send the text `null` for a page that hides its origin
-    return { code: 'origin_refused', origin: from === 'null' ? undefined : quote(from) }
+    return { code: 'origin_rejected', origin: from === 'null' ? undefined : quote(from) }
   }
 
   #isAllowed(origin: string | undefined): boolean {

@@ -47,7 +47,7 @@ const labSchema = s.namedObject('Lab', {
       state: s.oneOfWords('running', 'finishing', 'stopped'),
       prefix: s.text('Of all its keys.'),
       acknowledged: s.whole(),
-      refused: s.whole(),
+      rejected: s.whole(),
       unknown: s.whole(),
       reads: s.whole('Of a write that was acknowledged just before.'),
       foundAgain: s.whole('Acknowledged writes that were found some seconds later.'),
@@ -57,7 +57,7 @@ const labSchema = s.namedObject('Lab', {
       examples: s.list(s.text(), 'The first violations.')
     })
   ),
-  scenarioProblem: s.nullable(s.text('Why there is no scenario.'))
+  scenarioError: s.nullable(s.text('Why there is no scenario.'))
 })
 
 const refused = errorAnswer('The request is rejected, or "gokeydb local" has not started this node.')
@@ -155,7 +155,7 @@ function relay(exchange: Exchange, call: LabCall): void {
   const { lab } = exchange.shared.options
   if (lab?.isAvailable !== true)
     return exchange.fail({
-      code: 'change_refused',
+      code: 'change_rejected',
       reason: 'only nodes that "gokeydb local" has started have a fault lab'
     })
   lab.call(

@@ -3,7 +3,7 @@ import { memoized } from '../../../base/index.js'
 import { type Route, answerChange, changeAnswers, changeRoute, s, timeout } from '../declaration/index.js'
 import { mentions } from '../request/form.js'
 import { jsonBytes } from '../answer/to-json.js'
-import { copying, freeSpace, scrubFields } from './status.js'
+import { replicaTransfer, freeSpace, scrubFields } from './status.js'
 
 export const relayedSchema = s.list(
   s.object({ to: s.text(), through: s.nullable(s.text()) }),
@@ -33,12 +33,12 @@ const memberSchema = s.namedObject(
     zone: s.optional(s.text('Absent if it has none.')),
     revoked: s.flag(),
     replicas: s.nullable(s.whole()),
-    hasNoCopies: s.optional(s.flag('Only for a member without replicas.')),
-    answer: s.optional(s.oneOfWords('given', 'silent', 'not_asked')),
+    hasNoReplicas: s.optional(s.flag('Only for a member without replicas.')),
+    response: s.optional(s.oneOfWords('given', 'silent', 'not_queried')),
     version: s.optional(s.nullable(s.text())),
     ready: s.optional(s.nullable(s.flag())),
     isNew: s.optional(s.flag('It is not ready only because it is new, and replicas are still missing.')),
-    copying,
+    replicaTransfer,
     faults: s.optional(
       s.object(
         { damaged: s.list(s.whole()), lost: s.list(s.whole()), differing: s.list(s.whole()) },
@@ -50,7 +50,7 @@ const memberSchema = s.namedObject(
     freeBytes: s.optional(s.nullable(s.number())),
     cannotReach: s.optional(s.nullable(s.list(s.text())))
   },
-  'The fields from `answer` on come only with `verbose`.'
+  'The fields from `response` on come only with `verbose`.'
 )
 
 const membersJson = memoized((found: readonly object[]) => jsonBytes({ members: found }))

@@ -274,7 +274,7 @@ class Observer {
       if (json !== this.#edition?.json) this.#edition = { overview, json }
       this.#factsJson = factsJson
     }
-    if (this.#edition?.overview.health.findings.some(({ code }) => code === 'copies_unavailable') !== true)
+    if (this.#edition?.overview.health.findings.some(({ code }) => code === 'replicas_unavailable') !== true)
       this.#lagUntilMs = -Infinity
     else if (this.#lagUntilMs === -Infinity) this.#lagUntilMs = nowMs + REPORT_LAG_MS
     this.#publish(

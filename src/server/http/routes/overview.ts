@@ -58,13 +58,15 @@ const overviewSchema = s.namedObject('Overview', {
       revoked: s.flag(),
       relayed: relayedSchema,
       zone: s.optional(s.text()),
-      copying: s.optional(s.object({ done: s.whole(), total: s.whole() }, 'In partitions, while it gets replicas.')),
+      replicaTransfer: s.optional(
+        s.object({ done: s.whole(), total: s.whole() }, 'In partitions, while it gets replicas.')
+      ),
       scrub: s.optional(s.object(scrubFields, 'If it has responded. The age is in whole minutes.')),
       replicas: s.whole(),
       masters: s.whole()
     })
   ),
-  withoutCopies: s.optional(s.list(s.text(), 'The names of the members without replicas, if there are any.')),
+  withoutReplicas: s.optional(s.list(s.text(), 'The names of the members without replicas, if there are any.')),
   partitions: s.list(
     s.object({
       partition: s.whole(),

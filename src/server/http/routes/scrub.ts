@@ -33,7 +33,7 @@ const progress = s.object(
 const scrubSchema = s.namedObject('Scrub', {
   run: s.whole('Pass it to any member to follow the run.'),
   members: s.list(
-    s.object({ name: s.text(), answer: s.oneOfWords('given', 'silent', 'absent'), progress: s.optional(progress) })
+    s.object({ name: s.text(), response: s.oneOfWords('given', 'silent', 'absent'), progress: s.optional(progress) })
   )
 })
 

@@ -8,7 +8,7 @@ const setting = s.oneOfWords('partitions', 'placement')
 const settingRequestSchema = s.namedObject('SettingRequest', {
   setting,
   value: s.text(),
-  source: s.oneOfWords('founding', 'file', 'command', 'unknown'),
+  source: s.oneOfWords('bootstrap', 'file', 'command', 'unknown'),
   node: s.nullable(s.text()),
   from: s.text(),
   epoch: s.whole(),

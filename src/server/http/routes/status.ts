@@ -25,7 +25,7 @@ export const zones = s.optional(
   )
 )
 
-export const copying = s.optional(
+export const replicaTransfer = s.optional(
   s.object(
     {
       done: s.whole('Partitions of which it has a complete replica that is to stay.'),
@@ -72,7 +72,7 @@ const statusSchema = s.namedObject('Status', {
     memoryBytes: s.nullable(s.whole())
   }),
   failureTolerance: s.nullable(s.described(v.pipe(v.number(), v.integer()), 'How many more nodes may fail.')),
-  copying,
+  replicaTransfer,
   zones,
   clusterVersion: s.object({
     current: s.whole('Which commands the cluster accepts.'),
@@ -87,8 +87,8 @@ const statusSchema = s.namedObject('Status', {
     ownClockAheadMs: s.number(),
     warning: s.nullable(s.text())
   }),
-  requests: s.object({ waiting: s.whole(), answered: s.whole(), failed: s.whole() }),
-  remembered: s.object({ underWay: s.mapOf(s.whole()), perPeer: s.mapOf(s.whole()), peers: s.whole() }),
+  requests: s.object({ waiting: s.whole(), succeeded: s.whole(), failed: s.whole() }),
+  remembered: s.object({ inFlight: s.mapOf(s.whole()), perPeer: s.mapOf(s.whole()), peers: s.whole() }),
   storage: s.object({
     healthy: s.flag(),
     durableBatch: s.whole(),
@@ -105,7 +105,7 @@ const statusSchema = s.namedObject('Status', {
     readBytes: s.whole('Read by scrubs, since the node started.'),
     fetchedBytes: s.whole('Fetched for repairs.'),
     differences: s.whole('How often a bucket was found to differ.'),
-    refills: s.whole('How often a replica was replaced because it was outvoted.'),
+    resyncs: s.whole('How often a replica was replaced because it was outvoted.'),
     rewritten: s.whole('Damaged records outside the buckets that were written again or dropped.')
   }),
   partitions: s.object({ count: s.whole(), replicas: s.whole(), masters: s.whole(), masterless: s.whole() }),
@@ -116,7 +116,7 @@ const statusSchema = s.namedObject('Status', {
         fingerprint: s.text('SHA-256.'),
         clientCertificates: s.flag('Whether client certificates are requested.'),
         warning: s.nullable(s.text('Set if the certificate is not valid now, or ends soon.')),
-        reloadProblem: s.nullable(s.text('Why changed files are not used.'))
+        reloadError: s.nullable(s.text('Why changed files are not used.'))
       },
       'The certificate that new connections get.'
     )
@@ -126,7 +126,7 @@ const statusSchema = s.namedObject('Status', {
       '2xx': s.whole('With 304.'),
       '4xx': s.whole(),
       '5xx': s.whole(),
-      answerBytes: s.whole(),
+      responseBytes: s.whole(),
       totalMs: s.whole()
     })
   )

@@ -130,12 +130,12 @@ function runAtomic(exchange: BaseExchange, transaction: Transaction, options: St
     exchange.awaitAnswer((answer) => {
       if (answer.kind !== 'committed') return exchange.fail(errorOf(transaction, answer))
       const { revision, results } = answer
-      const answerLost = (): void => {
+      const resultLost = (): void => {
         exchange.succeedJson(`{"revision":${revision},${ANSWER_LOST}}`)
       }
-      if (results === undefined) return answerLost()
+      if (results === undefined) return resultLost()
       const { bytes } = writeCommitted(new JsonWriter().ascii('{'), revision, results).ascii('}')
-      if (!exchange.hasAnswerBudget(bytes.length) && transaction.operations.some(isWriting)) return answerLost()
+      if (!exchange.hasAnswerBudget(bytes.length) && transaction.operations.some(isWriting)) return resultLost()
       exchange.succeed(bytes, jsonHeaders, ageHeaders(options, answer.ageMsMax))
     })
   )
@@ -163,7 +163,7 @@ function runEach(exchange: BaseExchange, { database, operations }: Batch, option
     if (result?.kind === 'invalid') return { error: invalidOperation(index, result.reason) }
     const sizeBytes = result?.kind === 'value' ? result.value.length : 0
     if (readBytes + sizeBytes > TRANSACTION_SIZE_BYTES_MAX)
-      return { error: invalidOperation(index, 'answer_too_large') }
+      return { error: invalidOperation(index, 'result_too_large') }
     readBytes += sizeBytes
     return { revision: answer.revision, result }
   }

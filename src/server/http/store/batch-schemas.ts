@@ -8,7 +8,7 @@ import {
   definitionOf
 } from '../../../../protocols/kv/index.js'
 import { s } from '../declaration/index.js'
-import { answerLost, collectionType, expiresAt, keyInJson, revision, ttl, ttlSeconds, valueInJson } from './schemas.js'
+import { resultLost, collectionType, expiresAt, keyInJson, revision, ttl, ttlSeconds, valueInJson } from './schemas.js'
 
 const limited = (items: s.Schema): s.Schema => v.pipe(s.list(items), v.maxLength(TRANSACTION_OPERATION_COUNT_MAX))
 
@@ -90,19 +90,19 @@ export const resultSchema = s.named(
     s.object({ value: s.text('The sum.'), expiresAt }, 'Of `add`.'),
     s.object({ deleted: s.flag() }, 'Of `delete`.'),
     s.object({ missing: v.literal(true) }, '`get`, `expire` or `persist` found no key.'),
-    s.object({ revision, answerLost }, 'Only if the batch is not atomic.'),
+    s.object({ revision, resultLost }, 'Only if the batch is not atomic.'),
     s.object({ error: s.errorDetailSchema }, 'Only with status 207.')
   )
 )
 
 export const batchAnswerSchema = s.named(
-  'BatchAnswer',
+  'BatchResponse',
   s.anyOf(
     s.object({
       revision: s.optional(s.described(revision, 'Absent if the batch is not atomic.')),
       results: s.list(resultSchema)
     }),
-    s.object({ revision, answerLost })
+    s.object({ revision, resultLost })
   )
 )
 

@@ -41,7 +41,9 @@ export function parseCommands(body: Buffer): Commands | Refusal {
   }
   const keys = [...checks.map(({ key }) => key), ...commands.flatMap(keysOfCommand).map(bytesOf)]
   const tag = database === 0 ? commonTag(keys) : undefined
-  return tag instanceof Refusal ? tag : { database, step: { commands, isTransaction: true, checks, tag, answers: [] } }
+  return tag instanceof Refusal
+    ? tag
+    : { database, step: { commands, isTransaction: true, checks, tag, originReplies: [] } }
 }
 
 function parseCommand(field: string, given: unknown): Words | Refusal {

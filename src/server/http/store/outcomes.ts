@@ -6,7 +6,7 @@ import { quote } from '../request/refusal.js'
 /** Converts the outcome of an uncommitted transaction to an HTTP error. */
 
 /** The field that replaces the results of a transaction that was committed, if the cluster no longer has them. */
-export const ANSWER_LOST = '"answerLost":true'
+export const ANSWER_LOST = '"resultLost":true'
 
 export const invalidOperation = (operation: number, reason: InvalidReason): KvErrorDetail => ({
   code: 'operation_invalid',

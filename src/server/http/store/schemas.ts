@@ -19,7 +19,7 @@ export const collectionType = s.described(
 )
 export const revision = s.whole("The counter of the key's partition at the change. It only grows.")
 export const expiresAt = s.optional(s.whole('When the key expires, as Unix time in ms.'))
-export const answerLost = s.described(
+export const resultLost = s.described(
   v.literal(true),
   'The write was applied, once. Its results were not kept: it was retried, or the node had no capacity for them.'
 )
@@ -71,11 +71,11 @@ export const writtenSchema = s.namedObject('Written', {
   ...keyInJson,
   revision,
   expiresAt,
-  answerLost: s.optional(answerLost)
+  resultLost: s.optional(resultLost)
 })
 export const deletedSchema = s.named(
   'Deleted',
-  s.anyOf(s.object({ deleted: s.flag('Whether the key existed.'), revision }), s.object({ revision, answerLost }))
+  s.anyOf(s.object({ deleted: s.flag('Whether the key existed.'), revision }), s.object({ revision, resultLost }))
 )
 const conflictSchema = s.namedObject('Conflict', {
   error: s.errorDetailSchema,

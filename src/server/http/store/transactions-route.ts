@@ -15,7 +15,7 @@ import { badRequest, Refusal } from '../request/refusal.js'
 import { batchOptions, withBatchBody, writeCommitted } from './batch-route.js'
 import { resultSchema, transactionFields } from './batch-schemas.js'
 import { errorOf } from './outcomes.js'
-import { answerLost, consistency, revision } from './schemas.js'
+import { resultLost, consistency, revision } from './schemas.js'
 import {
   type JoinedRequest,
   parseTransaction,
@@ -82,7 +82,7 @@ const lineSchema = s.named(
   'TransactionLine',
   s.anyOf(
     s.object({ index, revision, results: s.list(resultSchema) }),
-    s.object({ index, revision, answerLost }),
+    s.object({ index, revision, resultLost }),
     s.object({
       index,
       error: s.errorDetailSchema,

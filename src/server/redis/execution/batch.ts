@@ -32,7 +32,7 @@ export interface Job {
   /** The first key that its script has touched, if it names none. */
   foundKey?: Uint8Array | undefined
   /** The replies to the commands that this node has run for the job's scripts. */
-  answers?: ProgramStep['answers'] | undefined
+  answers?: ProgramStep['originReplies'] | undefined
   /** How often the replies in `answers` became stale and had to be fetched again. */
   relistCount?: number | undefined
   /** The messages that the job's scripts have published. Set before `done` is called. */
@@ -73,7 +73,7 @@ export const stepOf = (database: number, job: Job): ProgramStep => ({
   isTransaction: job.watched !== undefined,
   checks: job.watched ?? NONE,
   tag: stepTag(database, firstKey(job)),
-  answers: job.answers ?? NONE
+  originReplies: job.answers ?? NONE
 })
 
 /**

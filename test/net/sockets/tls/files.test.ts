@@ -141,12 +141,12 @@ suite('changed files', ({ test }) => {
       else writeFileSync(paths.cert, cert)
       await settle()
       await settle()
-      expect.match(watcher.report().reloadProblem ?? '', problem)
+      expect.match(watcher.report().reloadError ?? '', problem)
     }
     expect.equal([used, warnings.length], [[], 4])
     writeFileSync(paths.key, NEXT.key)
     await settle()
-    expect.equal([used, watcher.report().reloadProblem], [['CN=next'], undefined])
+    expect.equal([used, watcher.report().reloadError], [['CN=next'], undefined])
   })
 
   test('are used in part: a broken pair does not keep an authority trusted, and a missing ca does not stop a renewal', () => {
@@ -190,7 +190,7 @@ suite('changed files', ({ test }) => {
         fingerprint,
         clientCertificates: false,
         warning: null,
-        reloadProblem: null
+        reloadError: null
       })
       expect.is(await old.ask('PING'), '+PONG')
     }))
