@@ -86,7 +86,7 @@ export const accessMutants: readonly Mutant[] = [
     scenarioKind: 'revocations'
   },
   {
-    id: 'read-judged-only-at-first',
+    id: 'read-authorized-only-at-first',
     area: 'access',
     about: 'A read is served although the node has learned of the revocation while the read waited.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
@@ -98,7 +98,7 @@ export const accessMutants: readonly Mutant[] = [
     scenarioKind: 'revocations'
   },
   {
-    id: 'own-replica-read-judged-only-at-first',
+    id: 'own-replica-read-authorized-only-at-first',
     area: 'access',
     about: 'The fast path for Redis reads does not authorize its client again.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',

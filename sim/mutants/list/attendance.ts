@@ -37,7 +37,7 @@ export const attendanceMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
-    id: 'useless-copies-stay',
+    id: 'useless-replicas-stay',
     area: 'map',
     about: 'A replica on a node that runs is never replaced, even if its disk can no longer be read.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
@@ -50,7 +50,7 @@ export const attendanceMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
-    id: 'cut-off-voter-loses-its-vote',
+    id: 'isolated-voter-loses-its-vote',
     area: 'map',
     about:
       'A voter on the map that only the coordinator cannot reach loses its vote, although no other member can take it.',

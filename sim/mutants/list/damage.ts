@@ -77,7 +77,7 @@ export const damageMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
-    id: 'repair-takes-a-refill',
+    id: 'repair-takes-a-resync',
     about: 'A replica that has fetched a good copy of a record replaces its whole state all the same.',
     breaks: 'only damage that cannot be bounded costs the whole replica',
     file: REPAIRS,
@@ -87,7 +87,7 @@ export const damageMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
-    id: 'lost-after-one-answer',
+    id: 'lost-after-one-response',
     about: 'A value counts as lost if the first member that is queried has no good copy.',
     breaks: NOT_LOST,
     file: REPAIRS,
@@ -174,7 +174,7 @@ export const damageMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
-    id: 'faulty-copy-counts-as-whole',
+    id: 'faulty-replica-counts-as-intact',
     about: 'A replica with lost or differing values counts towards the tolerance.',
     breaks: 'the reported tolerance is true',
     file: 'src/node/coordinator/tolerance.ts',

@@ -50,7 +50,7 @@ export const durabilityMutants: readonly Mutant[] = [
     seedsMax: 100
   },
   {
-    id: 'candidate-asks-before-its-vote-is-durable',
+    id: 'candidate-campaigns-before-its-vote-is-durable',
     area: 'durability',
     about: 'A candidate requests votes in a term that is not on its own disk.',
     breaks: 'a term is durable before any message of that term is sent',

@@ -67,7 +67,7 @@ export const electionMutants: readonly Mutant[] = [
     seedsMax: 200
   },
   {
-    id: 'elections-refused-by-nobody',
+    id: 'elections-rejected-by-nobody',
     area: 'election',
     about: "Voters take part in an election although they receive their master's heartbeats.",
     breaks: 'a node that was isolated from the network does not depose the master when it reconnects',

@@ -7,7 +7,7 @@ const common = { area: 'map', scenarioKind: 'expect', seedsMax: 100 } as const
 export const foundingMutants: readonly Mutant[] = [
   {
     ...common,
-    id: 'founds-one-short',
+    id: 'bootstraps-one-short',
     about: 'A cluster is bootstrapped by one node fewer than expected.',
     breaks: 'a cluster needs the agreement of N identities',
     file: CORE,
@@ -62,7 +62,7 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     ...common,
-    id: 'founding-never-resumed',
+    id: 'bootstrap-never-resumed',
     about: 'Nodes wait for ever for a proposer that has lost its disk.',
     breaks: 'an interrupted bootstrap continues where that is safe',
     file: CORE,

@@ -19,7 +19,7 @@ const mutant = (id: string, scenario: string, about: string, file: string, find:
  */
 export const lastCopyMutants: readonly Mutant[] = [
   mutant(
-    'removal-without-a-whole-copy',
+    'removal-without-an-intact-replica',
     'last-copy-is-removed',
     'A master removes a member although no new replica was written, and without reading its own.',
     'coordinator/removals',

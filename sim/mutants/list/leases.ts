@@ -7,7 +7,7 @@ import type { Mutant } from '../mutant.js'
  */
 export const leaseMutants: readonly Mutant[] = [
   {
-    id: 'lease-outlives-a-handover',
+    id: 'lease-outlives-a-leadership-transfer',
     area: 'leases',
     about:
       'A master still reads under its lease after it has told another node to campaign, although all others may elect that node at once.',
@@ -38,7 +38,7 @@ export const leaseMutants: readonly Mutant[] = [
     seedsMax: 2000
   },
   {
-    id: 'lease-counts-from-the-answer',
+    id: 'lease-counts-from-the-reply',
     area: 'leases',
     about:
       'A lease counts from the arrival of the promises, not from the start of the heartbeat round that they acknowledge.',

@@ -101,7 +101,7 @@ export const logMutants: readonly Mutant[] = [
     seedsMax: 100
   },
   {
-    id: 'refusals-ignored',
+    id: 'rejections-ignored',
     area: 'log',
     about:
       'If a slave lacks the preceding entry, the master does not go back further, but sends the same append for ever.',

@@ -6,7 +6,7 @@ import type { Mutant } from '../mutant.js'
  */
 export const mapMutants: readonly Mutant[] = [
   {
-    id: 'every-named-node-founds',
+    id: 'every-named-node-bootstraps',
     area: 'map',
     about: 'Every node that the configuration names bootstraps a cluster of its own.',
     breaks: 'one configuration is one cluster',
@@ -17,7 +17,7 @@ export const mapMutants: readonly Mutant[] = [
     liveness: true
   },
   {
-    id: 'founds-with-a-minority',
+    id: 'bootstraps-with-a-minority',
     area: 'map',
     about: 'The first-listed node bootstraps the cluster alone, without the agreement of the others.',
     breaks: 'a node that bootstrapped the cluster and then lost its disk does not start a second cluster',
@@ -91,7 +91,7 @@ export const mapMutants: readonly Mutant[] = [
     scenarioKind: 'edits'
   },
   {
-    id: 'nobody-asks-to-be-admitted',
+    id: 'admission-never-requested',
     area: 'map',
     about: 'A node that is missing in the map does not request admission from the coordinator.',
     breaks: 'a node that starts late becomes a member',

@@ -50,7 +50,7 @@ export const membershipMutants: readonly Mutant[] = [
     liveness: true
   },
   {
-    id: 'answers-to-probes-ignored',
+    id: 'probe-acks-ignored',
     area: 'membership',
     about: 'Probe acks are ignored: all members are suspected all the time.',
     breaks: 'no member that responds is declared dead',

@@ -12,7 +12,7 @@ const common = {
 export const nameMutants: readonly Mutant[] = [
   {
     ...common,
-    id: 'stale-answer-kept',
+    id: 'stale-lookup-kept',
     about: 'Once a name has resolved to addresses, later DNS responses are ignored.',
     breaks: 'a cluster comes back after all its addresses have changed',
     find: 'asked.multiaddrs = [',
@@ -28,7 +28,7 @@ export const nameMutants: readonly Mutant[] = [
   },
   {
     ...common,
-    id: 'failed-name-given-up',
+    id: 'failed-name-not-retried',
     about: 'A name is not resolved again after the name server has failed once.',
     breaks: 'nodes find each other once the name server is back',
     find: 'asked.askedMs = nowMs',

@@ -13,7 +13,7 @@ const COMMON = {
 export const otherClusterMutants: readonly Mutant[] = [
   {
     ...COMMON,
-    id: 'stranger-at-an-address-not-examined',
+    id: 'non-member-at-an-address-not-examined',
     about: "The cluster id of an unexpected peer at a member's address is not checked.",
     find: 'if (!this.#node.transport.isConnected(peer)) this.#examine(peer)',
     replace: 'if (this.#node.transport.isConnected(peer)) this.#examine(peer)'

@@ -20,7 +20,7 @@ const KEYSPACE = 'src/core/programs/storage/keyspace.ts'
 export const programMutants: readonly Mutant[] = [
   {
     ...ATOMIC,
-    id: 'wave-on-a-stale-state',
+    id: 'program-batch-on-a-stale-state',
     about: 'A master runs programs before it has applied its last entry.',
     file: QUEUE,
     find: 'group.appliedIndex === group.lastIndex',

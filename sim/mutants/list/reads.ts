@@ -150,7 +150,7 @@ export const readMutants: readonly Mutant[] = [
     seedsMax: 50
   },
   {
-    id: 'read-answered-before-apply',
+    id: 'read-served-before-apply',
     area: 'reads',
     about: 'Reads are served before the entries that were committed in the same turn are applied.',
     breaks: 'linearizable reads',

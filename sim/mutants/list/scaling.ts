@@ -55,7 +55,7 @@ export const scalingMutants: readonly Mutant[] = [
     ]
   },
   {
-    id: 'sealed-partition-answers-reads',
+    id: 'sealed-partition-serves-reads',
     area: 'scaling',
     about:
       'A partition that is being merged still serves reads on its old master, even if its keys are already written elsewhere.',
@@ -118,7 +118,7 @@ export const scalingMutants: readonly Mutant[] = [
     seedsMax: 200
   },
   {
-    id: 'newcomer-replays-splits',
+    id: 'new-replica-replays-splits',
     area: 'scaling',
     about:
       'A new replica of a partition that was split or merged starts without a state, and applies the log from its beginning.',

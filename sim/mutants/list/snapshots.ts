@@ -34,7 +34,7 @@ export const snapshotMutants: readonly Mutant[] = [
     seedsMax: 200
   },
   {
-    id: 'old-copy-deleted-first',
+    id: 'old-replica-deleted-first',
     area: 'snapshots',
     about: 'An old replica is deleted before a snapshot replaces it: if the master is lost meanwhile, nothing is left.',
     breaks: 'an old replica stays until the new one is complete',
@@ -45,7 +45,7 @@ export const snapshotMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
-    id: 'old-copy-given-up-at-a-merge',
+    id: 'old-replica-dropped-at-a-merge',
     area: 'snapshots',
     about: 'A replica that cannot execute a merge discards its replica. If all replicas do so, no replica is left.',
     breaks: 'an old replica stays until the new one is complete',
@@ -68,7 +68,7 @@ export const snapshotMutants: readonly Mutant[] = [
     seedsMax: 100
   },
   {
-    id: 'replaced-copy-read-after-a-restart',
+    id: 'replaced-replica-read-after-a-restart',
     area: 'snapshots',
     about: 'Only the memory knows that a snapshot has replaced an old replica: after a restart, the old data are read.',
     breaks: 'replicas with the same applied index have the same state',

@@ -195,7 +195,7 @@ export const storageMutants: readonly Mutant[] = [
     seedsMax: 3
   },
   {
-    id: 'refused-copy-grows',
+    id: 'rejected-replica-grows',
     area: 'storage',
     about:
       'A node that runs on a copied disk and is rejected still adds a mark (a random number) and a batch at every start, until members cannot tell it from the original.',

@@ -124,7 +124,7 @@ export const storeMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
-    id: 'stretch-misses-deletions',
+    id: 'cached-range-misses-deletions',
     area: 'store',
     about: 'A cached range is not notified of deletions.',
     breaks: 'scan: a page shows the state of a moment during its call',
@@ -136,7 +136,7 @@ export const storeMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
-    id: 'stretch-reaches-too-far',
+    id: 'cached-range-reaches-too-far',
     area: 'store',
     about: 'A cached range claims its whole span, although the read of the disk has ended at a limit.',
     breaks: 'scan: a page shows the state of a moment during its call',

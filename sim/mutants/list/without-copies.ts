@@ -51,7 +51,7 @@ export const withoutCopiesMutants: readonly Mutant[] = [
   {
     ...KIND,
     area: 'membership',
-    id: 'member-without-copies-is-gossiped',
+    id: 'member-without-replicas-is-gossiped',
     about: 'A member without replicas is listed like any other, so it stays among the dead, and on the disks.',
     breaks: 'members without replicas leave nothing behind',
     file: 'src/core/membership/membership.ts',
