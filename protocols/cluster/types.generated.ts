@@ -34,7 +34,7 @@ export interface InviteCertificate {
   readonly signature: Uint8Array
 }
 
-/** What an invited node shows in its handshake. It is of no use to a node with another peer id. */
+/** The proof that an invited node presents in its handshake. It is of no use to a node with another peer id. */
 export interface InviteProof {
   readonly certificate: InviteCertificate
   /** By the invite's key, of `proofStatement`. */
@@ -47,7 +47,7 @@ export interface InviteProof {
  */
 export interface Hello {
   readonly kind: 'hello'
-  /** The sender's cluster version, or 1 if it has no cluster. A receiver that does not know it refuses the sender. */
+  /** The sender's cluster version, or 1 if it has no cluster. A receiver that does not know it rejects the sender. */
   readonly version: number
   readonly clusterName: string
   /** Undefined if the sender belongs to no cluster yet. */
@@ -57,7 +57,7 @@ export interface Hello {
   readonly multiaddrs: readonly Multiaddr[]
   /** `http://HOST:PORT`, or empty if there is none. */
   readonly http: string
-  /** That of the sender's copy of the cluster map, or 0 if it has none. */
+  /** The epoch of the sender's cluster map, or 0 if it has none. */
   readonly epoch: Epoch
   /** The number of the sender's newest synced disk write. */
   readonly durableBatch: BatchNumber
@@ -68,13 +68,15 @@ export interface Hello {
   readonly heardBatch: BatchNumber
   /** The highest cluster version that the sender knows. Absent if that is 1. */
   readonly knownClusterVersion?: number
-  /** The sender's monotonic time. It asks for the receiver's clock, which comes with its `welcome`. */
+  /** The sender's monotonic time. It requests the receiver's clock, which comes with its `welcome`. */
   readonly requestedMs?: number
   /** Present if the sender has joined with an invite, or wants to. */
   readonly invite?: InviteProof
-  /** Present while the sender waits to found a cluster of this many nodes. It then sends `BootstrapStatus`. */
+  /** Present while the sender waits to bootstrap a cluster of this many nodes. It then sends `BootstrapStatus`. */
   readonly expected?: number
-  /** Set by a member without copies. No map and no gossip lists it: it is a member for as long as it is connected. */
+  /**
+   * Set by a member without replicas. No map and no gossip lists it: it is a member for as long as it is connected.
+   */
   readonly hasNoReplicas?: true
   /** How many members the map of the sender has, for reports. Absent if the receiver is one of them. */
   readonly memberCount?: number
@@ -89,7 +91,7 @@ export interface Hello {
 }
 
 /**
- * Why a node refuses a peer, or a change that the peer requested. The connection stays open long enough for the peer to
+ * Why a node rejects a peer, or a change that the peer requested. The connection stays open long enough for the peer to
  * read the reason.
  */
 export type RejectionCode =
@@ -99,7 +101,7 @@ export type RejectionCode =
   | 'foreign_cluster'
   /** The `cluster` section of the peer's configuration differs. */
   | 'configuration_differs'
-  /** The sender has accepted the id of another cluster, or takes no part in founding a cluster. */
+  /** The sender has accepted the id of another cluster, or takes no part in bootstrapping a cluster. */
   | 'bootstrap_rejected'
   /** The peer's name is bound to another peer id. */
   | 'name_taken'
@@ -111,18 +113,18 @@ export type RejectionCode =
   | 'unknown_member'
   /** The state that the change was based on has changed. */
   | 'outdated'
-  /** The change would leave a partition with fewer copies than desired, or without a quorum. */
+  /** The change would leave a partition with fewer replicas than desired, or without a quorum. */
   | 'placement_impossible'
   /** Another process has the peer's identity: one of the two runs on a copy of the other's disk. */
   | 'identity_in_use'
   /**
-   * The peer accepted a proposed cluster id, but that cluster will never be founded: the proposer now belongs to
+   * The peer accepted a proposed cluster id, but that cluster will never be bootstrapped: the proposer now belongs to
    * another cluster.
    */
   | 'bootstrap_withdrawn'
   /** The cluster admits only invited nodes, and the peer is no member and has no valid invite. */
   | 'not_invited'
-  /** An operator has shut the peer out. */
+  /** An operator has revoked the peer. */
   | 'revoked'
 
 export interface Rejection {
@@ -131,23 +133,23 @@ export interface Rejection {
   /** Undefined if the sender belongs to no cluster yet. */
   readonly clusterId: ClusterId | undefined
   /**
-   * Present only if the peer is refused because of its disk: the newest mark of that disk. When the refusal arrives,
-   * the connection may already lead to another process with the same identity. That process ignores the refusal if the
-   * newest mark of its own disk is different.
+   * Present only if the peer is rejected because of its disk: the newest mark of that disk. When the rejection arrives,
+   * the connection may already lead to another process with the same identity. That process ignores the rejection if
+   * the newest mark of its own disk is different.
    */
   readonly mark?: number
 }
 
 /**
- * When a cluster is founded, the first-listed node of the configuration file asks the other nodes of the file to accept
- * its new cluster id. Normally, the sender founds the cluster once a majority of the other nodes has accepted.
+ * When a cluster is bootstrapped, the first-listed node of the configuration file proposes its new cluster id to the
+ * other nodes of the file. Normally, the sender bootstraps the cluster once a majority of the other nodes has accepted.
  */
 export interface BootstrapPropose {
   readonly kind: 'bootstrap-propose'
   readonly clusterId: ClusterId
   readonly configuration: string
   /**
-   * An earlier cluster id that the receiver accepted, and should now give up. If there is one, all other nodes have to
+   * An earlier cluster id that the receiver accepted, and should now abandon. If there is one, all other nodes have to
    * accept the new id first, because some may already belong to a cluster with the earlier id.
    */
   readonly supersedes: ClusterId | undefined
@@ -159,14 +161,14 @@ export interface BootstrapAccept {
 }
 
 /**
- * Requests the changes of the cluster map after an epoch, or the whole map if `epoch` is undefined. There is no answer
- * if the receiver's map is not newer.
+ * Requests the changes of the cluster map after an epoch, or the whole map if `epoch` is undefined. There is no
+ * response if the receiver's map is not newer.
  */
 export interface MapRequest {
   readonly kind: 'map-request'
   readonly epoch: Epoch | undefined
   /**
-   * Applies if the receiver no longer has all of these changes. If true, it then does not answer. If false, it sends
+   * Applies if the receiver no longer has all of these changes. If true, it then does not respond. If false, it sends
    * the whole map.
    */
   readonly changesOnly: boolean
@@ -181,9 +183,9 @@ export interface MapMember {
   /** The member is leaving: it gets no new replicas, and is removed from the map once it holds none. */
   readonly leaving: boolean
   /**
-   * The generation (start count) of the process that asked to leave the cluster while shutting down. If this process
-   * exits before the member has left, the member stays. Absent if the member is not leaving, or is leaving at an
-   * operator's request.
+   * The generation (start count) of the process that requested to leave the cluster while shutting down. If this
+   * process exits before the member has left, the member stays. Absent if the member is not leaving, or is leaving at
+   * an operator's request.
    */
   readonly leavingProcess?: Generation
   /** The zone that its node is in, and the one in which that node wants the masters. Absent if it was given none. */
@@ -221,15 +223,15 @@ export interface PartitionMerge {
 export interface GroupRecovery {
   readonly member: MemberId
   /**
-   * The group's first term after the recovery, higher than any term of the lost replicas. A member has carried out the
+   * The group's first term after the recovery, higher than any term of the lost replicas. A member has executed the
    * recovery once its replica has this term or a later one.
    */
   readonly term: Term
-  /** True if no copy was left, so that the partition starts again without keys. */
+  /** True if no replica was left, so that the partition starts again without keys. */
   readonly isEmpty: boolean
   /**
-   * The last bucket that the partition has after the recovery. The copy on `member` can end at a different bucket, if
-   * it predates a split or a merge. Defaults to the last bucket of `MapPartition.range`.
+   * The last bucket that the partition has after the recovery. The replica on `member` can end at a different bucket,
+   * if it predates a split or a merge. Defaults to the last bucket of `MapPartition.range`.
    */
   readonly lastBucket?: Bucket
 }
@@ -311,9 +313,9 @@ export interface ScalePlan {
 
 /** What an operator can change, by editing a node's configuration file or by a command. */
 export type SettingName =
-  /** Their number: `cluster.nodes`. */
+  /** The partition count: `cluster.nodes`. */
   | 'partitions'
-  /** Of the replicas: `cluster.replicas` or `cluster.master_slaves`. */
+  /** Replica placement: `cluster.replicas` or `cluster.master_slaves`. */
   | 'placement'
 
 export type SettingSource =
@@ -325,9 +327,9 @@ export type SettingSource =
 
 export type SettingState =
   /**
-   * Only for file edits. The request cannot be carried out yet, or the coordinator gave up its plan (the steps that
-   * take the cluster to the new value). Once there is a newer request for the same setting, the waiting one is never
-   * carried out.
+   * Only for file edits. The request cannot be executed yet, or the coordinator aborted its plan (the steps that take
+   * the cluster to the new value). Once there is a newer request for the same setting, the waiting one is never
+   * executed.
    */
   | 'waiting'
   /** The cluster has the value, or began a plan for it. */
@@ -335,12 +337,12 @@ export type SettingState =
   /** Its plan was cancelled, and is not begun again. */
   | 'cancelled'
   /**
-   * The request was for a placement with `groups`, and while it waited, a node in one of these groups was asked to
-   * leave the cluster.
+   * The request was for a placement with `groups`, and while it waited, a node in one of these groups was told to leave
+   * the cluster.
    */
   | 'overruled'
 
-/** A value that was requested for a setting, and what came of it. */
+/** A value that was requested for a setting, and its outcome. */
 export interface SettingRequest {
   readonly setting: SettingName
   /** The value as a short text, such as `nodes: 8`. Two values are equal if their texts are. */
@@ -355,8 +357,8 @@ export interface SettingRequest {
   /** The node whose file was edited, or through which the command was given. */
   readonly node: NodeName | undefined
   /**
-   * Members in the requested groups that were leaving the cluster at the time of the request.
-   * If `state` is `overruled`, this lists instead the members that were asked to leave after the request.
+   * Members in the requested groups that were leaving the cluster at the time of the request. If `state` is
+   * `overruled`, this lists instead the members that were told to leave after the request.
    */
   readonly leaving: readonly NodeName[]
   /** Names in the requested groups that no member had at the time of the request. */
@@ -370,7 +372,7 @@ export interface MapToken {
   readonly name: string
   /** The SHA-256 of the secret, in hexadecimal. */
   readonly hash: string
-  /** In ms since 1970, by the cluster's time. */
+  /** Unix time in ms, by the cluster's time. */
   readonly createdAtMs: number
   readonly expiresAtMs: number | undefined
   /** An administrator may do everything. The three lists are then empty. */
@@ -393,7 +395,7 @@ export type MapInviteState = 'unused' | 'used' | 'cancelled'
 export interface MapInvite {
   /** The public key, in the form of a peer id. */
   readonly key: PeerId
-  /** In ms since 1970, by the cluster's time. */
+  /** Unix time in ms, by the cluster's time. */
   readonly expiresAtMs: number
   readonly state: MapInviteState
 }
@@ -442,8 +444,8 @@ export interface ClusterMap {
   /** The highest partition id assigned so far, except the system partition's. */
   readonly partitionIdMax: PartitionId
   /**
-   * How many partitions the cluster was founded with. These have the lowest ids, and started without keys. All others
-   * were created by splits.
+   * How many partitions the cluster was bootstrapped with. These have the lowest ids, and started without keys. All
+   * others were created by splits.
    */
   readonly initialPartitionCount: number
   /** The current or the last change of the number of partitions, or undefined if there has never been one. */
@@ -488,7 +490,7 @@ export interface EncodedClusterMap {
   readonly admission?: MapAdmission
 }
 
-/** Asks the coordinator to make the sender a member with this name. */
+/** Requests that the coordinator admit the sender as a member with this name. */
 export interface AdmitRequest {
   readonly kind: 'admit-request'
   readonly name: NodeName
@@ -536,10 +538,10 @@ export interface GroupPlacement {
   readonly mapEpoch: Epoch
   /** Replicas that report a nearly full disk. Absent if there are none, like the other lists below. */
   readonly full?: readonly MemberId[]
-  /** Replicas that have not answered their master for `replace_after_ms`. */
+  /** Replicas that have not replied to their master for `replace_after_ms`. */
   readonly silent?: readonly MemberId[]
   /**
-   * Replicas on live nodes that have not answered their master for some seconds, or that vote although their data is
+   * Replicas on live nodes that have not replied to their master for some seconds, or that vote although their data is
    * incomplete. The group cannot count on them for a quorum if another replica is lost.
    */
   readonly unavailable?: readonly MemberId[]
@@ -555,13 +557,13 @@ export interface GroupPlacement {
   readonly incomplete?: readonly MemberId[]
 }
 
-/** The partitions whose copies on the sender are not whole, and so do not count towards the failure tolerance. */
+/** The partitions whose replicas on the sender are not intact, and so do not count towards the failure tolerance. */
 export interface ReplicaFaults {
-  /** With damage that is waiting for its repair. */
+  /** Partitions with damage that awaits repair. */
   readonly damaged: readonly PartitionId[]
-  /** With values of which no member has a good copy. */
+  /** Partitions with values that are lost on all members. */
   readonly lost: readonly PartitionId[]
-  /** Well-formed, but different from another copy. */
+  /** Partitions whose replica is well-formed, but differs from another replica. */
   readonly differing: readonly PartitionId[]
 }
 
@@ -574,7 +576,7 @@ export interface PlacementReport {
   readonly placements: readonly GroupPlacement[]
   /** How long the sender's current disk write has been overdue, in ms. Absent if the disk works. */
   readonly diskHangsMs?: number
-  /** If absent, the report says nothing about them. */
+  /** The faults of the sender's replicas. If absent, they are unknown. */
   readonly faults?: ReplicaFaults
 }
 
@@ -603,7 +605,7 @@ export interface MapPlacement {
 export interface MapLeaving {
   readonly kind: 'leave'
   readonly member: MemberId
-  /** Becomes its `MapMember.leavingProcess`. Absent if an operator asked. */
+  /** Becomes its `MapMember.leavingProcess`. Absent if an operator requested the leave. */
   readonly generation?: Generation
 }
 
@@ -645,11 +647,11 @@ export interface MapCancelling {
   readonly kind: 'cancel'
   readonly epoch: Epoch | undefined
   readonly reason: string
-  /** Without it, it is the coordinator that abandons the plan. */
+  /** If absent, the coordinator itself is abandoning the plan. */
   readonly byOperator?: true
 }
 
-/** The plan that began with `epoch` has been carried out, or reverted. */
+/** The plan that began with `epoch` has been executed, or reverted. */
 export interface MapFinish {
   readonly kind: 'finish'
   readonly epoch: Epoch
@@ -680,7 +682,7 @@ export interface MapCommitMerge {
 
 export interface MapAttempt {
   readonly partition: PartitionId
-  /** That of the map that began the merge. */
+  /** The epoch of the map that began the merge. */
   readonly epoch: Epoch
 }
 
@@ -695,8 +697,8 @@ export interface MapRecovery {
   /** Empty if all members run, and damage has stopped the groups. */
   readonly lost: readonly MemberId[]
   /**
-   * The groups that have no quorum without these members, and continue from remaining copies. In a request, the list is
-   * empty: only the coordinator can fill it in.
+   * The groups that have no quorum without these members, and continue from remaining replicas. In a request, the list
+   * is empty: only the coordinator can fill it in.
    */
   readonly groups: readonly RecoveredGroup[]
 }
@@ -706,7 +708,7 @@ export interface MapRaise {
   readonly kind: 'raise'
   readonly clusterVersion: number
   /**
-   * All members of the map with this epoch have promised the cluster version, so any other map refuses the command.
+   * All members of the map with this epoch have promised the cluster version, so any other map rejects the command.
    */
   readonly epoch: Epoch
 }
@@ -715,8 +717,8 @@ export interface MapAddToken {
   readonly kind: 'add-token'
   readonly token: MapToken
   /**
-   * That of the asking node's map. The command is refused if a token was revoked since, so that a late copy brings none
-   * back.
+   * The epoch of the requesting node's map. The command is rejected if a token was revoked since, so that a late
+   * duplicate cannot restore it.
    */
   readonly epoch: Epoch
 }
@@ -724,7 +726,7 @@ export interface MapAddToken {
 export interface MapRevokeToken {
   readonly kind: 'revoke-token'
   readonly name: string
-  /** Says which token, so that a late copy of the command spares a newer token of the same name. */
+  /** Identifies the token, so that a late duplicate of the command spares a newer token of the same name. */
   readonly hash: string
 }
 
@@ -740,13 +742,15 @@ export interface MapAddInvite {
 /** Cancels all unused invites. */
 export interface MapCancelInvites {
   readonly kind: 'cancel-invites'
-  /** That of the asking node's map: a late copy of the command must not undo a newer invite or revocation. */
+  /**
+   * The epoch of the requesting node's map: a late duplicate of the command must not undo a newer invite or revocation.
+   */
   readonly epoch: Epoch
   /** Nodes need no invite from now on. */
   readonly reopens: boolean
 }
 
-/** Shuts a peer out for good, declares its member lost, cancels all unused invites, and closes the cluster. */
+/** Revokes a peer permanently, declares its member lost, cancels all unused invites, and closes the cluster. */
 export interface MapRevokeNode {
   readonly kind: 'revoke-node'
   readonly peer: PeerId
@@ -757,7 +761,7 @@ export interface MapRevokeNode {
   readonly force: boolean
 }
 
-/** Replaces the zones in the `MapMember` of a peer, which was started with others. Only that peer may ask for it. */
+/** Replaces the zones in the `MapMember` of a peer, which was started with others. Only that peer may request it. */
 export interface MapZones {
   readonly kind: 'zone'
   readonly peer: PeerId
@@ -801,8 +805,8 @@ export type MapCommand =
   /** Completes the merge: the left neighbour has absorbed the partition. */
   | ({ readonly kind: 'merged' } & MapAttempt)
   /**
-   * The member is lost permanently, so it cannot hand over its data. If the configuration file places replicas on
-   * this member's name, the next node that joins with the name gets them.
+   * The member is lost permanently, so it cannot transfer its data. If the configuration file places replicas on this
+   * member's name, the next node that joins with the name gets them.
    */
   | ({ readonly kind: 'lose' } & MapMembership)
   | MapRecovery
@@ -815,18 +819,18 @@ export type MapCommand =
   | MapZones
   | MapReplacement
 
-/** Asks the coordinator to make a change that was requested at the sender. */
+/** Forwards a map change that a client requested to the coordinator. */
 export interface ChangeRequest {
   readonly kind: 'change-request'
   readonly id: number
   readonly command: MapCommand
-  /** That of the map by which the sender has judged its client. */
+  /** The epoch of the map against which the sender authorized its client. */
   readonly revokedEpoch?: Epoch
 }
 
 export type ChangeOutcomeCode = 'done' | 'not_coordinator' | 'rejected'
 
-/** The answer to the change request with this `id`. */
+/** The response to the change request with this `id`. */
 export interface ChangeReply {
   readonly kind: 'change-reply'
   readonly id: number
@@ -846,7 +850,7 @@ export interface EncodedChangeReply {
 }
 
 /**
- * Asks the coordinator for a preview of a plan for `partitionCount` partitions or, if that is undefined, for the
+ * Requests from the coordinator a preview of a plan for `partitionCount` partitions or, if that is undefined, for the
  * progress of the current plan.
  */
 export interface PlanRequest {
@@ -918,19 +922,19 @@ export interface PlanView {
   readonly left: readonly PlanStep[]
 }
 
-/** The coordinator's answer to a plan request. */
+/** The coordinator's response to a plan request. */
 export interface PlanReply {
   readonly kind: 'plan-reply'
   readonly id: number
   readonly plan: PlanView
   /**
-   * How many partitions have fewer copies than desired although more could be made. Includes the system partition.
-   * Absent if there are none, or if the request is not a newcomer's.
+   * How many partitions have fewer replicas than desired although more could be made. Includes the system partition.
+   * Absent if there are none, or if the request is not from a joining node.
    */
   readonly underReplicatedCount?: number
   /** How many nodes may fail, no matter which ones, while everything can still be read and written. */
   readonly tolerance?: number
-  /** The zones without which not everything could be read and written. */
+  /** The zones whose loss would make some data unreadable or unwritable. */
   readonly neededZones?: readonly string[]
 }
 
@@ -948,7 +952,7 @@ export interface Welcome {
   readonly clock?: ClockReading
 }
 
-/** Another process connected to the sender with the receiver's identity, from this address, and was refused. */
+/** Another process connected to the sender with the receiver's identity, from this address, and was rejected. */
 export interface DuplicateIdentity {
   readonly kind: 'duplicate-identity'
   readonly multiaddr: Multiaddr
@@ -975,8 +979,8 @@ export interface GroupReplica {
   readonly partition: PartitionId
   readonly term: Term
   /**
-   * `lastTerm` and `lastIndex`: the last entry of the copy's log. The copy with the newest last entry has all committed
-   * entries of the others.
+   * `lastTerm` and `lastIndex`: the last entry of the replica's log. The replica with the newest last entry has all
+   * committed entries of the others.
    */
   readonly lastTerm: Term
   readonly lastIndex: LogIndex
@@ -985,42 +989,42 @@ export interface GroupReplica {
    * even if it is old, or cannot be read at the moment.
    */
   readonly hasState: boolean
-  /** The group's voters according to the newest configuration in the copy's log. */
+  /** The group's voters according to the newest configuration in the replica's log. */
   readonly voters: readonly MemberId[]
   /**
-   * True if the copy is the group's master and has no stuck voter, which shows that the group still has a quorum. A
-   * voter is stuck if it waits for a snapshot on a full disk: it still answers the master, but stores no entries.
+   * True if the replica is the group's master and has no stuck voter, which shows that the group still has a quorum. A
+   * voter is stuck if it waits for a snapshot on a full disk: it still replies to the master, but stores no entries.
    */
   readonly isMaster: boolean
   /**
-   * Whether the group cannot count on this copy to elect a master, for one of three reasons:
-   * - The copy has stopped at a log entry that its version cannot decode.
-   * - The group has removed an earlier replica from this member, and the copy's log has not reached the position of
+   * Whether the group cannot count on this replica to elect a master, for one of three reasons:
+   * - The replica has stopped at a log entry that its version cannot decode.
+   * - The group has removed an earlier replica from this member, and the replica's log has not reached the position of
    * that removal yet.
-   * - The copy could not carry out a merge, because this member does not have the state of the other partition. Such a
-   * copy cannot become the master, but a recovery can continue from its state before the merge.
+   * - The replica could not execute a merge, because this member does not have the state of the other partition. Such a
+   * replica cannot become the master, but a recovery can continue from its state before the merge.
    */
   readonly isBarred: boolean
-  /** The epoch of the map on which the copy's last split or merge was based, or undefined if there was none. */
+  /** The epoch of the map on which the replica's last split or merge was based, or undefined if there was none. */
   readonly mapEpoch: Epoch | undefined
-  /** The buckets that the copy holds; undefined for the system partition, which holds none. */
+  /** The buckets that the replica holds; undefined for the system partition, which holds none. */
   readonly range: BucketRange | undefined
 }
 
-/** The answer to a copies request: all replicas that the sender has. */
+/** Lists all replicas that the sender has. */
 export interface ReplicasReply {
   readonly kind: 'replicas-reply'
   readonly id: number
   readonly replicas: readonly GroupReplica[]
-  /** That of the sender's copy of the cluster map. */
+  /** The epoch of the sender's cluster map. */
   readonly epoch: Epoch
 }
 
-/** Asks a member for its `NodeCondition`, and which partitions it is the master of. */
+/** Requests a member's `NodeCondition`, and which partitions it is the master of. */
 export interface SurveyRequest {
   readonly kind: 'survey-request'
   readonly id: number
-  /** Whether the answer should also name the masters that have reported to the receiver. */
+  /** Whether the response should also name the masters that have reported to the receiver. */
   readonly wantsReported: boolean
 }
 
@@ -1049,11 +1053,11 @@ export interface ReportedMaster {
   readonly arriving?: readonly MemberId[]
 }
 
-/** The progress of a node that is new, is leaving, or lacks copies that belong on it. */
+/** The progress of a node that is new, is leaving, or lacks replicas that belong on it. */
 export interface ReplicaTransfer {
-  /** Partitions of which it has a complete copy that is to stay. */
+  /** Partitions of which the node has a complete replica that it will keep. */
   readonly done: number
-  /** Partitions of which it will probably have one in the end. */
+  /** Partitions of which the node is expected to have a replica eventually. */
   readonly total: number
   /** For how long there has been no progress, in ms. */
   readonly idleMs: number
@@ -1071,14 +1075,14 @@ export interface ScrubSummary {
 }
 
 /**
- * The answer to the survey request with this `id`. When an operator asks a node for a report, that node collects these
- * answers from the other members. No decision of the cluster depends on them.
+ * The response to the survey request with this `id`. When an operator requests a report from a node, that node collects
+ * these responses from the other members. No decision of the cluster depends on them.
  */
 export interface SurveyReply {
   readonly kind: 'survey-reply'
   readonly id: number
   readonly mastered: readonly MasteredPartition[]
-  /** The list is empty unless the request asked for it. */
+  /** The list is empty unless it was requested. */
   readonly reported: readonly ReportedMaster[]
   readonly condition: NodeCondition
 }
@@ -1087,7 +1091,7 @@ export interface SurveyReply {
 export interface NodeCondition {
   /** The version of the node's program, as text for people. */
   readonly version: string
-  /** Whether the node's `/readyz` would answer 200. */
+  /** Whether the node's `/readyz` would return 200. */
   readonly isReady: boolean
   /** From 0 (healthy) to 8 (the node's event loop is busy, or its network is bad). */
   readonly localHealth: number
@@ -1095,7 +1099,7 @@ export interface NodeCondition {
   readonly freeBytes: number
   /** Members that the node has been unable to connect to for a long time, unless it knows that they died or left. */
   readonly unreached: readonly MemberId[]
-  /** The node serves requests, and its `/readyz` fails only because it is new and copies are still missing. */
+  /** The node serves requests, and its `/readyz` fails only because it is new and replicas are still missing. */
   readonly isNew?: true
   readonly replicaTransfer?: ReplicaTransfer
   readonly faults?: ReplicaFaults
@@ -1109,8 +1113,8 @@ export interface SettingEdit {
   readonly setting: SettingName
   /**
    * The setting's earlier values in this file: more than one if the file was edited again before the coordinator
-   * answered. The coordinator uses them to decide whether the edit is a new request, and never treats an edit with an
-   * empty list as new. The node empties the list once it has an answer. So if it sends the edit again, for example
+   * responded. The coordinator uses them to decide whether the edit is a new request, and never treats an edit with an
+   * empty list as new. The node empties the list once it has a response. So if it sends the edit again, for example
    * because the edit had to wait, the coordinator does not mistake it for a new request.
    */
   readonly before: readonly string[]
@@ -1124,17 +1128,14 @@ export interface FileSettings {
   readonly edits: readonly SettingEdit[]
 }
 
-/**
- * Asks the coordinator to consider the edits in `file`, if given, and then to reply with all recorded
- * `SettingRequest`s.
- */
+/** Submits the edits in `file`, if given, to the coordinator, which replies with all recorded `SettingRequest`s. */
 export interface SettingsRequest {
   readonly kind: 'settings-request'
   readonly id: number
   readonly file: FileSettings | undefined
 }
 
-/** The coordinator's answer to the settings request with this `id`. */
+/** The coordinator's response to the settings request with this `id`. */
 export interface SettingsReply {
   readonly kind: 'settings-reply'
   readonly id: number
@@ -1148,7 +1149,7 @@ export interface SettingsReply {
   readonly requests: readonly SettingRequest[]
 }
 
-/** The coordinator asks a member about its cluster version. */
+/** The coordinator's request for a member's cluster version. */
 export interface ClusterVersionRequest {
   readonly kind: 'cluster-version-request'
   /**
@@ -1165,7 +1166,7 @@ export interface ClusterVersionReply {
   readonly promised: number
 }
 
-/** Asks a member for its `NodeActivity`. Only members are answered, because the reply names keys. */
+/** Requests a member's `NodeActivity`. Only members are served, because the reply names keys. */
 export interface ActivityRequest {
   readonly kind: 'activity-request'
   readonly id: number
@@ -1196,7 +1197,7 @@ export interface BucketLoad {
   readonly maxMicros: number
 }
 
-/** What the clients of one node have asked lately. No decision of the cluster depends on it. */
+/** A summary of one node's recent client requests. No decision of the cluster depends on it. */
 export interface ActivityReply {
   readonly kind: 'activity-reply'
   readonly id: number
@@ -1221,11 +1222,11 @@ export interface NodeActivity {
   readonly loads: readonly BucketLoad[]
 }
 
-/** Asks a partition's master to log a comparison of these buckets. There is no answer but the entry. */
+/** Requests that a partition's master log a comparison of these buckets. The log entry is the only response. */
 export interface CompareWanted {
   readonly kind: 'compare-wanted'
   readonly partition: PartitionId
-  /** The sender's. The master logs nothing while the sender has yet to apply the previous comparison. */
+  /** The sender's applied index. The master logs nothing while the sender has yet to apply the previous comparison. */
   readonly appliedIndex: LogIndex
   readonly isExpedited: boolean
   readonly range: BucketRange
@@ -1243,25 +1244,25 @@ export interface CompareVote {
 
 export type VerdictState = 'pending' | 'given' | 'forgotten'
 
-/** The master's answer to each `CompareVote`. */
+/** The master's response to each `CompareVote`. */
 export interface CompareVerdict {
   readonly kind: 'compare-verdict'
   readonly partition: PartitionId
   readonly term: Term
   readonly index: LogIndex
   readonly state: VerdictState
-  /** How the receiver's copy of each bucket has fared, one byte each (`OUTCOME` in src/node/scrub/verdict.ts). */
+  /** The outcome for each bucket of the receiver's replica, one byte each (`OUTCOME` in src/node/scrub/verdict.ts). */
   readonly outcomes: Uint8Array
-  /** The members whose whole copy may replace the receiver's. Empty unless the whole partition was compared. */
+  /** The members whose whole replica may replace the receiver's. Empty unless the whole partition was compared. */
   readonly sources: readonly MemberId[]
 }
 
-/** Has a member read all that it has not read since a run of `gokeydb scrub` began, and asks how far it is. */
+/** Tells a member to scrub all that it has not read since a run of `gokeydb scrub` began, and polls its progress. */
 export interface ScrubRequest {
   readonly kind: 'scrub-request'
   readonly id: number
   readonly run: number
-  /** For how long the run has gone on. Only a member that does not know the run needs it. */
+  /** Time since the run began. Only a member that does not know the run needs it. */
   readonly ageMs: number
 }
 
@@ -1290,11 +1291,11 @@ export interface ScrubProgress {
   /** Estimates of all that the member holds, and of what it still has to read. */
   readonly totalBytes: number
   readonly leftBytes: number
-  /** Since its process started. */
+  /** Bytes scrubbed since the process started. */
   readonly readBytes: number
   /** Numbers of buckets. The run is over at this member when none is left. */
   readonly leftCount: number
-  /** Those of them that wait for a new copy. */
+  /** Remaining buckets that wait for a resync. */
   readonly waitingCount: number
   readonly uncomparedCount: number
   readonly damagedCount: number
@@ -1304,7 +1305,10 @@ export interface ScrubProgress {
   readonly omittedCount: number
 }
 
-/** Asks a member what its clients watch. A master that is behind with removing expired keys removes those first. */
+/**
+ * Requests the keys that a member's clients watch. A master that is behind with removing expired keys removes those
+ * first.
+ */
 export interface WatchedRequest {
   readonly kind: 'watched-request'
   readonly id: number
@@ -1323,17 +1327,17 @@ export interface WatchedReply {
   readonly watched: readonly WatchedKeys[]
 }
 
-/** Asks a member for its Redis connections that have a name, for `CLIENT LIST`. */
+/** Requests a member's Redis connections that have a name, for `CLIENT LIST`. */
 export interface ClientsRequest {
   readonly kind: 'clients-request'
   readonly id: number
-  /** Of all clients in the reply. */
+  /** The size limit of all clients in the reply. */
   readonly bytesMax: number
 }
 
 /** A connection of a Redis client. */
 export interface NamedClient {
-  /** As `CLIENT ID` tells it. */
+  /** As `CLIENT ID` returns it. */
   readonly id: number
   /** The client's `HOST:PORT`. */
   readonly address: string
@@ -1345,7 +1349,7 @@ export interface NamedClient {
   readonly details: string
 }
 
-/** The oldest of them that fit. */
+/** The oldest named connections that fit within the size limit. */
 export interface ClientsReply {
   readonly kind: 'clients-reply'
   readonly id: number
@@ -1381,7 +1385,7 @@ export interface Sighting {
   readonly agoMs: number
 }
 
-/** The nodes of other clusters with this cluster's name that the sender or another member has met lately. */
+/** The nodes of other clusters with this cluster's name that the sender or another member has seen recently. */
 export interface Sightings {
   readonly kind: 'sightings'
   readonly sightings: readonly Sighting[]
@@ -1442,12 +1446,13 @@ export interface BootstrapNeighbour {
 }
 
 /**
- * What a node that was started with `--expect` tells others like it until it has a cluster, on each change and twice a
- * second (src/core/cluster-map/BOOTSTRAP.md, "Bootstrapping with an expected node count"). All that it says of rounds and promises is durable.
+ * The status that a node started with `--expect` sends to its bootstrap peers until it has a cluster, on each change
+ * and twice a second (src/core/cluster-map/BOOTSTRAP.md, "Bootstrapping with an expected node count"). All that it says of rounds and
+ * promises is durable.
  */
 export interface BootstrapStatus {
   readonly kind: 'bootstrap-status'
-  /** The settings that all founding nodes must share, as text for operators. */
+  /** The settings that all bootstrap members must share, as text for operators. */
   readonly configuration: string
   /** Why the sender neither proposes nor promises, or empty. */
   readonly blocker: string

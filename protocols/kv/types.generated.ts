@@ -13,8 +13,8 @@ import type {
 import type { ChangeSpan } from './changes.js'
 
 /**
- * Asks for the changes of `bucket` after a revision, for watches. Any node may have them (src/node/watches/DESIGN.md).
- * The answer also covers the other buckets that its partition had at that revision.
+ * Requests the changes of `bucket` after a revision, for watches. Any node may have them (src/node/watches/DESIGN.md).
+ * The response also covers the other buckets that its partition had at that revision.
  */
 export interface PullRequest {
   readonly kind: 'pull'
@@ -63,7 +63,7 @@ export interface KeepHistory {
   readonly watched: readonly WatchedRange[]
 }
 
-/** With these a node finds out whether forwarded requests were lost. */
+/** Request ids, with which a node checks whether forwarded requests were lost. */
 export interface RequestIds {
   readonly ids: readonly number[]
 }
@@ -73,7 +73,7 @@ export interface WantedRecord {
   readonly key: Uint8Array
 }
 
-/** Asks a member for its copies of records that are damaged at the sender (`src/node/repair/DESIGN.md`). */
+/** Requests a member's copies of records that are damaged at the sender (`src/node/repair/DESIGN.md`). */
 export interface RecordsRequest {
   readonly kind: 'records-request'
   readonly id: number
@@ -87,11 +87,13 @@ export interface ReplicaPosition {
   readonly term: Term
 }
 
-/** What a node has of one record. Records are encoded as on the disk. */
+/** A replica's version of one record. Records are encoded as on the disk. */
 export interface ReplicaRecord {
   readonly bucket: Bucket
   readonly key: Uint8Array
-  /** The newest record, or a hole if only its head is known. Undefined if there is none, or nothing of it is known. */
+  /**
+   * The newest record, or a hole if only its header is known. Undefined if there is none, or nothing of it is known.
+   */
   readonly record: Uint8Array | undefined
   readonly isAbsent: boolean
   /**
@@ -102,14 +104,14 @@ export interface ReplicaRecord {
   readonly position: ReplicaPosition | undefined
 }
 
-/** It leaves out records for which the sender has no time, or which it cannot read at the moment. */
+/** The requested records. Omits records for which the sender has no time, or which it cannot read at the moment. */
 export interface RecordsReply {
   readonly kind: 'records-reply'
   readonly id: number
   readonly records: readonly ReplicaRecord[]
 }
 
-/** Asks a member for the entries of its log from `index` on, because they are damaged at the sender. */
+/** Requests a member's log entries from `index` on, because they are damaged at the sender. */
 export interface EntriesRequest {
   readonly kind: 'entries-request'
   readonly partition: PartitionId
@@ -131,11 +133,11 @@ export type SideMessage =
   | Pulled
   | PullRejected
   | KeepHistory
-  /** Names unanswered requests that were sent earlier on the same stream. */
+  /** Lists pending requests that were sent earlier on the same stream. */
   | ({ readonly kind: 'inquiry' } & RequestIds)
   /**
-   * Names those of them that do not wait at the sender of this reply: they have never arrived, or were answered. If
-   * there are any, the reply is sent on both streams, behind their answers.
+   * Lists the inquired requests that are not pending at the sender of this reply: they have never arrived, or got a
+   * response. If there are any, the reply is sent on both streams, behind their responses.
    */
   | ({ readonly kind: 'inquiry-reply' } & RequestIds)
   | RecordsRequest
@@ -143,11 +145,9 @@ export type SideMessage =
   | EntriesRequest
   | EntriesReply
 
-/**
- * How a replica's answer came about, for the HTTP header Server-Timing. It is sent if the request has `isTraced`.
- */
+/** How a replica served a request, for the HTTP header Server-Timing. It is sent if the request has `isTraced`. */
 export interface ReplicaTrace {
-  /** Whole µs from the request's arrival at the replica's node to the answer. */
+  /** Integer µs from the request's arrival at the replica's node to the response. */
   readonly micros: number
   readonly term: Term
   /** Undefined if the replica knows no master. */
@@ -164,7 +164,7 @@ export interface CountQuery {
   readonly buckets: BucketRange
 }
 
-/** Asks the node that has made a numeric cursor for its key. Unlike other queries, it needs no replica. */
+/** Resolves a numeric cursor to its key, at the node that issued it. Unlike other queries, it needs no replica. */
 export interface PlaceQuery {
   readonly kind: 'place'
   readonly bucket: Bucket
@@ -178,20 +178,20 @@ export interface HeadQuery {
 }
 
 /**
- * A linearizable read with which a backup gets a partition at one point of its log: the replica that answers keeps its
- * state of that moment under a number.
+ * A linearizable read with which a backup gets a partition at one point of its log: the serving replica keeps its state
+ * of that moment under a number.
  */
 export interface HoldQuery {
   readonly kind: 'hold'
 }
 
-/** Asks the node that holds an export for a page of it. That node needs no replica. */
+/** Requests a page from the node that holds an export. That node needs no replica. */
 export interface HeldQuery {
   readonly kind: 'held'
   readonly exportNumber: number
   /** The export is released, and the result has no keys. */
   readonly isRelease: boolean
-  /** From the page before. Empty for the first page. */
+  /** The cursor from the previous page. Empty for the first page. */
   readonly cursor: Uint8Array
   readonly database: number | undefined
   readonly prefix: Uint8Array
@@ -214,7 +214,7 @@ export interface WaitQuery {
   readonly keys: readonly AwaitedKey[]
   /** The type that the command reads. */
   readonly typeTag: number
-  /** For a command that takes nothing away: it waits for a key with a higher revision. */
+  /** For a command that removes nothing: it waits for a key with a higher revision. */
   readonly after: Revision | undefined
   /** The node that has the command. */
   readonly peer: PeerId
@@ -263,9 +263,9 @@ export interface HoldResult {
   /** The last log entry that the export contains. */
   readonly index: number
   readonly revision: number
-  /** The cluster's time at that moment, in ms since 1970. */
+  /** The cluster's time at that moment, as Unix time in ms. */
   readonly timeMs: number
-  /** The keys in these buckets, also those that have ended but are not removed yet. */
+  /** The keys in these buckets, including expired ones that are not removed yet. */
   readonly keyCount: number
   /** The databases that have such keys, in rising order. Each is sent as two bytes, big-endian. */
   readonly databases: readonly number[]

@@ -2,19 +2,20 @@
 import type { Generation, Incarnation, PeerId } from '../types/index.js'
 
 /**
- * A node's answer to the question what time it is. The question is the field `requestedMs` of a handshake or a ping, and
- * the answer comes with the `welcome` or the `ack`, so the clocks cost no frames of their own.
+ * A node's response to a clock request. The request is the field `requestedMs` of a handshake or a ping, and the response
+ * comes with the `welcome` or the `ack`, so the clocks cost no frames of their own.
  */
 export interface ClockReading {
   /**
-   * Repeats the question: the asking node's monotonic time, in whole ms. The clock was read between then and the
-   * arrival of this answer.
+   * Echoes the request: the requesting node's monotonic time, in integer ms. The clock was read between then and the
+   * arrival of this response.
    */
   readonly requestedMs: number
-  /** The sender's wall clock, in ms since 1970. */
+  /** The sender's wall clock, as Unix time in ms. */
   readonly clockMs: number
   /**
-   * The median of the members' clocks as the sender knows it, in ms since 1970. Absent if the sender does not know it.
+   * The median of the members' clocks as the sender knows it, as Unix time in ms. Absent if the sender does not know
+   * it.
    */
   readonly estimateMs?: number
 }
@@ -34,8 +35,8 @@ export interface MemberVersion {
 
 /**
  * Anti-entropy (Scuttlebutt, van Renesse et al. 2008): the versions of the sender's records. Node A sends node B a
- * digest with the versions of all A's records, and sets `reply` to true. B answers with two messages: a `sync` with the
- * records that are newer on B, and a digest that requests the records that are newer on A. In this second digest,
+ * digest with the versions of all A's records, and sets `reply` to true. B responds with two messages: a `sync` with
+ * the records that are newer on B, and a digest that requests the records that are newer on A. In this second digest,
  * `reply` is false.
  */
 export interface Digest {

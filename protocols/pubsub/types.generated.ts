@@ -23,7 +23,7 @@ export interface TopicChange {
   readonly subscriberCount: number
 }
 
-/** Whether a member without copies is connected to the sender now. */
+/** Whether a member without replicas is connected to the sender now. */
 export interface GuestChange {
   readonly kind: 'guest'
   readonly peer: PeerId
@@ -56,15 +56,15 @@ export interface PubSubFrame {
   readonly receivedCount: number
   /** How many items it has sent before this frame. */
   readonly sentCount: number
-  /** Begins at 1, and grows whenever the sender goes back to repeat items. */
+  /** Begins at 1, and grows whenever the sender goes back to retransmit items. */
   readonly round: number
   /** The receiver's latest round in which items were lost, or 0. */
   readonly lostRound: number
-  /** Asks for an answer at once. */
+  /** Requests an immediate acknowledgement. */
   readonly isUrgent: boolean
   /** The items that follow the first `sent_count`. An unknown kind is an error, since items are counted. */
   readonly items: readonly LinkItem[]
-  /** Asks a member to pass the frame on to this guest: a member without copies that is connected to it. */
+  /** Tells a member to forward the frame to this guest: a member without replicas that is connected to it. */
   readonly to: PeerId | undefined
   /** Set by the member that has passed the frame on. */
   readonly from: PeerId | undefined

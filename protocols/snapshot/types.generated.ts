@@ -42,7 +42,7 @@ export interface SnapshotHeader {
   readonly configuration: LoggedConfiguration
   /** Undefined for the system partition, which replicates the cluster map and holds no buckets. */
   readonly slice: (SnapshotSlice & { readonly catalog?: Catalog }) | undefined
-  /** Present if the sender has just verified its copy, so that the receiver may delete its own one first. */
+  /** Present if the sender has just verified its replica, so that the receiver may delete its own one first. */
   readonly isVerified?: boolean
 }
 

@@ -14,7 +14,7 @@ export function sendBatch(
 ): void {
   const fillers = Array.from({ length: FILLER_COUNT }, () => ({ command: `del {${tag}}filler`, reply: '0' }))
   for (const { command, reply: expected } of [...fillers, ...calls]) {
-    const step = { commands: [command.split(' ')], isTransaction: false, checks: [], tag, answers: [] }
+    const step = { commands: [command.split(' ')], isTransaction: false, checks: [], tag, originReplies: [] }
     store.run({ database: 0, protocol: 2, steps: [step] }, OPTIONS, (result) => {
       const reply = result.kind === 'ran' ? decodeReply(result.replies[0] ?? '') : result.detail.code
       const text = typeof reply === 'string' ? reply : JSON.stringify(reply)

@@ -6,7 +6,7 @@ segments: {checkpoint-bytes: 1024, padded: 1/1000000}
 tuning: {value-cache: 0B, lazy-flush: 1ms, scrub-interval: 6s}
 steps:
   - {at: 1s, set: {key: k, value: v, answer: ok}}
-  - {at: 5s, damage: {node: node1, kind: every-copy, key: k}}
+  - {at: 5s, damage: {node: node1, kind: every-replica, key: k}}
   - at: 5s
     batch:
       tag: k

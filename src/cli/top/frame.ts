@@ -164,7 +164,15 @@ function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined
     const rates = activity?.nodes.find((node) => node.name === name)?.rates
     return [
       `${name}${self ? ' *' : ''}`,
-      revoked ? 'revoked' : health !== 'alive' ? health : leaving ? 'leaving' : replicaTransfer ? 'transferring' : health,
+      revoked
+        ? 'revoked'
+        : health !== 'alive'
+          ? health
+          : leaving
+            ? 'leaving'
+            : replicaTransfer
+              ? 'transferring'
+              : health,
       String(masters),
       String(replicas),
       rateText(rates?.readsPerSecond),

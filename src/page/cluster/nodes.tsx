@@ -103,7 +103,8 @@ function stateOf({ health, revoked, leaving, replicaTransfer, relayed }: Member)
   const [tone, word] = revoked ? (['critical', 'revoked'] as const) : STATES[health]
   return (
     <>
-      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>} {replicaTransfer && <Badge>transferring</Badge>}{' '}
+      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>}{' '}
+      {replicaTransfer && <Badge>transferring</Badge>}{' '}
       {relays.length > 0 && (
         <span title={`No direct way to ${relayed.map(({ to }) => to).join(', ')}`}>
           <Badge>relayed by {relays.join(', ')}</Badge>

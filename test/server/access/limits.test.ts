@@ -224,7 +224,10 @@ suite('a client that has taken all of a budget', ({ test }) => {
         expect.match(lines, line)
       holder.close()
       for (const element of elements.slice(1)) {
-        await until('no response is held', () => limits.clientNamed('the token web').held[RESOURCES.responseBytes] === 0)
+        await until(
+          'no response is held',
+          () => limits.clientNamed('the token web').held[RESOURCES.responseBytes] === 0
+        )
         expect.ok((await command('LPOP', 'l')).includes(`["${element}"]`))
       }
     }))
